@@ -69,15 +69,15 @@ internal static class KeysByRange
     /// Asks every range about its keys, and passes each answer on with its group. Returns null when all have answered, else the first
     /// error, after all calls have ended. Only the hops of the slowest call count. With <paramref name="large"/>, only its keys are sent,
     /// a range may get several calls, and only some calls run at a time. With <paramref name="readsRows"/>, keys whose rows are too large
-    /// for one answer are read in parts, one after the other.
+    /// for one answer are read in parts, one after the other. With <paramref name="positions"/>, only those keys are sent.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public static async ValueTask<GeoError?> AskAsync(
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, Func<KeyPart, RangeOperation> ask,
-        Action<KeyPart, CallEnd> answered, LargePlan? large = null, bool readsRows = false)
+        Action<KeyPart, CallEnd> answered, LargePlan? large = null, bool readsRows = false, int[]? positions = null)
     {
         var (first, count) = (large?.Positions ?? Range.All).GetOffsetAndLength(keys.Count);
-        List<IEnumerable<int>> open = count == 0 ? [] : [Enumerable.Range(first, count)];
+        List<IEnumerable<int>> open = count == 0 ? [] : [positions ?? Enumerable.Range(first, count)];
         GeoError? failed = null;
         HashSet<int>? mayBeWritten = null;
         var isHeavy = false;

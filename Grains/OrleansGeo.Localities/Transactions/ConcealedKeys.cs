@@ -11,22 +11,8 @@ internal static class ConcealedKeys
     /// <summary>Test builds only: a transaction record names keys that must stay in other regions.</summary>
     public const string BugListsAll = "domicile.record-lists-all";
 
-    /// <summary>Test builds only: the first key of a transaction is its anchor, although it must not be stored beside the others.</summary>
-    public const string BugAnchorsAtRow = "domicile.anchors-at-row";
-
     /// <summary>Test builds only: the spans of a very large commit begin and end with its keys, wherever these must stay.</summary>
     public const string BugCoversExactly = "domicile.spans-have-keys";
-
-    /// <summary>Returns an anchor without a row, in the partition of the first key; null if that key may be the anchor.</summary>
-    public static Key? AnchorOf(GatewayServices core, WritePlan plan)
-    {
-        if (plan.KeysOfPartitions.All(other => Domicile.MayBeStoredBeside(core, plan.Keys[0], other)) || PlantedBug.Is(BugAnchorsAtRow))
-        {
-            return null;
-        }
-
-        return TableKeys.Row(TableKeys.TableOf(plan.Keys[0].Span), SequenceCounter.Index, Datum.FromUuid(new(core.RandomId().AsSpan())));
-    }
 
     /// <summary>Returns the list of the record beside the first key; see <see cref="TransactionRecord.Keys"/>.</summary>
     public static ImmutableArray<Key> List(GatewayServices core, WritePlan plan)
@@ -53,8 +39,12 @@ internal static class ConcealedKeys
     public static KeySpan Cover(GatewayServices core, RangeDescriptor range, ImmutableArray<Key> keys, Key anchor) =>
         MustConceal(core, keys[0], anchor) && !PlantedBug.Is(BugCoversExactly) ? range.Span : new(keys.Min(), keys.Max().Successor);
 
+    /// <summary>Returns a span around a key that tells nothing about it: its bounds are those of ranges.</summary>
+    public static KeySpan SpanAround(GatewayServices core, Key key) =>
+        core.Router.Find(core.View, key)?.Span ?? TableKeys.Span(TableKeys.TableOf(key.Span));
+
     /// <summary>Counts the spans around some keys. Spans that overlap are joined: a node may know a range from before its split.</summary>
-    internal static List<CountedSpan> Count(IEnumerable<KeySpan> spans)
+    public static List<CountedSpan> Count(IEnumerable<KeySpan> spans)
     {
         var counted = new List<CountedSpan>();
         foreach (var span in spans.OrderBy(static span => span.Start))
@@ -74,7 +64,4 @@ internal static class ConcealedKeys
 
     private static bool MustConceal(GatewayServices core, Key key, Key anchor) =>
         !Domicile.MayBeStoredBeside(core, key, anchor) && !PlantedBug.Is(BugListsAll);
-
-    private static KeySpan SpanAround(GatewayServices core, Key key) =>
-        core.Router.Find(core.View, key)?.Span ?? TableKeys.Span(TableKeys.TableOf(key.Span));
 }

@@ -4,7 +4,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Finishes transactions after their clients have an answer: commits the record, resolves the intents, and removes the record. No guarantee
-/// depends on this class: any request that finds an intent does the same. If too many transactions are unfinished, clients wait for theirs.
+/// depends on this work: any request that finds an intent does the same. If too many transactions are unfinished, clients wait for theirs.
 /// <para>
 /// Each step of a transaction waits for the answer to the previous one. Work for one range is sent together, whatever transactions it
 /// belongs to. Work that frees keys is sent at once, unless two requests to the range are in flight.
@@ -75,12 +75,15 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     /// <summary>
     /// Resolves the intents of an attempt whose record is committed. If it has spans, that takes seconds, and the client's next request
     /// could run out of time behind the intents. So the task then ends with the resolution, or after half of the request's remaining time.
+    /// Returns false if the commit must not be acknowledged, because its writes with the region goal still depend on one region.
     /// </summary>
-    public async Task ResolveAsync(RequestState scope, TransactionAttempt attempt, HlcTimestamp at)
+    public async Task<bool> ResolveAsync(RequestState scope, TransactionAttempt attempt, HlcTimestamp at)
     {
+        var isSafe = attempt.Goals is not { } goals || goals.HasRegionGoal(attempt.Tag.Anchor)
+            || PlantedBug.Is(MixedGoals.BugTrustsZoneRecord) || await ResolveRegionGoalAsync(scope, attempt, goals, at);
         if (_running >= BackgroundMax)
         {
-            return;
+            return isSafe;
         }
 
         var due = Begin(attempt, at, RequestName.None);
@@ -91,6 +94,8 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         {
             await Task.WhenAny(ended.Task, Task.Delay(TimeSpan.FromTicks(ticks), core.Host.Time));
         }
+
+        return isSafe;
     }
 
     /// <summary>Aborts an attempt unless it is already committed, and removes its intents.</summary>
@@ -134,6 +139,17 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         }
 
         Send();
+    }
+
+    private async Task<bool> ResolveRegionGoalAsync(RequestState scope, TransactionAttempt attempt, MixedGoals goals, HlcTimestamp at)
+    {
+        if (attempt.Spans is not { } spans)
+        {
+            return await recovery.ResolveAsync(scope, attempt.Tag.Id, [.. attempt.Keys.Where(goals.HasRegionGoal)], at);
+        }
+
+        var resolving = recovery.ResolveSpansAsync(attempt.Tag.Id, spans.Where(span => goals.HasRegionGoal(span.Start)), at, s_timeout);
+        return await scope.TryWaitAsync(resolving) && await resolving;
     }
 
     private bool TryAnnounce(TransactionAttempt attempt, HlcTimestamp at)

@@ -29,6 +29,9 @@ internal sealed class TransactionAttempt(
     /// <summary>All keys that it writes or locks.</summary>
     public ImmutableArray<Key> Keys { get; private set; } = plan.Keys;
 
+    /// <summary>Null if all its keys have the same goal.</summary>
+    public MixedGoals? Goals { get; } = MixedGoals.Of(core.View, plan.KeysOfPartitions);
+
     /// <summary>Its keys as its record lists them.</summary>
     public ImmutableArray<Key> Listed => _listed ??= ConcealedKeys.List(core, plan);
 
@@ -87,46 +90,28 @@ internal sealed class TransactionAttempt(
     /// <param name="at">The timestamp to commit at.</param>
     /// <param name="mayMove">The record may be staged for a later one.</param>
     /// <param name="stages">The record is staged together with the intents in its range.</param>
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<bool> WriteIntentsAsync(HlcTimestamp at, bool mayMove, bool stages)
+    public ValueTask<bool> WriteIntentsAsync(HlcTimestamp at, bool mayMove, bool stages)
     {
-        IEnumerable<LargePlan?> waves = [_large];
-        foreach (var wave in _spans is null || _large is null ? waves : _large.Waves(core.Host.ListedKeysMax))
-        {
-            var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note, wave);
-            Error ??= error;
-            _carried.ForEach(carried => resolver.EndCarried(carried.Cleanup, answer: null));
-            _carried.Clear();
-            if (_isWritten.AsSpan(wave?.Positions ?? Range.All).Contains(false))
-            {
-                return false;
-            }
-        }
-
-        return true;
-
-        RangeOperation Ask(KeyPart part)
-        {
-            Cover(part);
-            var listsKeys = _spans is null && part.Positions.Contains(0);
-            var stage = stages && listsKeys ? new Staging(Listed, mayMove, request) : null;
-            return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), stage)
-            {
-                IsHeavy = part.IsHeavy,
-                IsSizeChecked = plan.IsSizeChecked,
-                Requests = plan.RequestsOf(part),
-                Cleanup = Carry(part)?.Operation(),
-                UnstagedKeys = !stages && listsKeys && part.Positions.Count < plan.Keys.Length ? Listed : [],
-            };
-        }
+        stages &= _spans is null && (Goals is null || (Goals.HasRegionGoal(tag.Anchor) && core.View.Version >= ClusterVersion.Fourth));
+        return Goals is { } goals && (stages || !goals.HasRegionGoal(tag.Anchor))
+            ? WriteByGoalAsync(goals, at, mayMove, stages)
+            : WriteAsync(at, stages ? new Staging(Listed, mayMove, request) : null, goal: null);
     }
 
     /// <summary>
-    /// Adds the shared locks that were taken after the intents, and the current state of the record. A row that has changed since it was
-    /// read does not refuse the transaction: it is read again.
+    /// Takes shared locks on rows that were read, and stages the record for the latest intent at the same time. Returns false if a lock was
+    /// not taken. A row that has changed since it was read does not refuse the transaction: it is read again.
     /// </summary>
-    public void Add(TransactionAttempt locks, TransactionRecord? record)
+    public async Task<bool> LockUnchangedAsync(IEnumerable<FoundValue> rows)
     {
+        RequestState[] parts = [scope.Fork(), scope.Fork()];
+        var locks = new TransactionAttempt(core, resolver, parts[0], WritePlan.LockUnchanged(rows), tag, request);
+        var stage = new RangeOperation.UpdateTransactionRecord(
+            tag, TransactionVerdict.StageLater, Latest, [.. Keys, .. locks.Keys], request);
+        var locking = parts[0].FinishAsync(locks.WriteIntentsAsync(Latest, mayMove: false, stages: false).AsTask());
+        var staging = parts[1].FinishAsync(resolver.Recovery.UpdateRecordAsync(parts[1], stage));
+        var (isLocked, record) = (await locking, await staging);
+        scope.Join(parts);
         _listed = Keys = [.. Keys, .. locks.Keys];
         MayBeAnnounced = false;
         Latest = HlcTimestamp.Later(Latest, locks.Latest);
@@ -135,6 +120,7 @@ internal sealed class TransactionAttempt(
         Decided ??= locks.Decided;
         RequestOutcome ??= locks.RequestOutcome;
         Error ??= locks.Error;
+        return isLocked;
     }
 
     /// <summary>Returns the operation that commits the record, once every intent is written.</summary>
@@ -148,6 +134,73 @@ internal sealed class TransactionAttempt(
         if (end.Outcome is RangeOutcome.Written or RangeOutcome.Refused or RangeOutcome.Claimed or RangeOutcome.RequestMismatch)
         {
             RequestOutcome ??= end;
+        }
+    }
+
+    private async ValueTask<bool> WriteByGoalAsync(MixedGoals goals, HlcTimestamp at, bool mayMove, bool stages)
+    {
+        if (!await WriteAsync(at, stage: null, SurvivalGoal.Zone))
+        {
+            IsIntentMissing = true;
+            if (stages && request.IsSome && Error is not null)
+            {
+                RequestOutcome ??= await FindEarlierOutcomeAsync();
+            }
+
+            return false;
+        }
+
+        // A recovery commits at the staged timestamp, and does not see that an intent with the zone goal is above it.
+        var latest = PlantedBug.Is(MixedGoals.BugStagesBelowZone) ? at : HlcTimestamp.Later(at, Latest);
+        var stage = stages && (mayMove || latest == at) ? new Staging(goals.ListAfterZoneIntents(core, plan), mayMove, request) : null;
+        return await WriteAsync(latest, stage, SurvivalGoal.Region);
+    }
+
+    // The error of this attempt says that nothing was written. But an earlier attempt of the request may have committed.
+    private async Task<CallEnd?> FindEarlierOutcomeAsync()
+    {
+        var end = await core.AskAsync(scope, tag.Anchor, IdempotencyLookup.FindRecord(tag.Anchor, request));
+        return end.Outcome switch
+        {
+            null => new(null, TransactionRefusals.Unknown),
+            RangeOutcome.Refused { IsRecorded: false } => null,
+            _ => end,
+        };
+    }
+
+    // Writes the intents with one goal, or all of them.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> WriteAsync(HlcTimestamp at, Staging? stage, SurvivalGoal? goal)
+    {
+        IEnumerable<LargePlan?> waves = [_large];
+        foreach (var wave in _spans is null || _large is null ? waves : _large.Waves(core.Host.ListedKeysMax))
+        {
+            var all = wave?.Positions ?? Range.All;
+            var positions = goal is { } only ? Goals!.PositionsOf(plan.Keys, all, only) : null;
+            var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note, wave, positions: positions);
+            Error ??= error;
+            _carried.ForEach(carried => resolver.EndCarried(carried.Cleanup, answer: null));
+            _carried.Clear();
+            if (positions?.Any(position => !_isWritten[position]) ?? _isWritten.AsSpan(all).Contains(false))
+            {
+                return false;
+            }
+        }
+
+        return true;
+
+        RangeOperation Ask(KeyPart part)
+        {
+            Cover(part);
+            var listsKeys = _spans is null && part.Positions.Contains(0);
+            return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), listsKeys ? stage : null)
+            {
+                IsHeavy = part.IsHeavy,
+                IsSizeChecked = plan.IsSizeChecked,
+                Requests = plan.RequestsOf(part),
+                Cleanup = Carry(part)?.Operation(),
+                UnstagedKeys = stage is null && listsKeys && part.Positions.Count < plan.Keys.Length ? Listed : [],
+            };
         }
     }
 

@@ -14,7 +14,7 @@ namespace OrleansGeo.Localities;
 /// client gets its answer; the record and the intents are finished afterwards. If an intent is above it, the reads are refreshed to that
 /// timestamp and the record is committed explicitly, one round later. See <see cref="RecordRules"/>. A <b>large transaction</b> takes this
 /// way even in one range, and writes its intents in parts. So does one whose stored rows the range finds too large. With thousands of
-/// keys it is not staged, and its record lists <see cref="TransactionAttempt.Spans"/>.
+/// keys it is not staged, and its record lists <see cref="TransactionAttempt.Spans"/>. See also <see cref="MixedGoals"/>.
 /// </para>
 /// <para>
 /// <b>Locks instead of reads.</b> Rows may change between the read and the writes, and again at every retry. So after two such conflicts,
@@ -83,10 +83,9 @@ internal sealed class TransactionCoordinator(
     public async Task<GeoResult<TransactionResult>> RunAsync()
     {
         // Every attempt of a named request must find its record, so its anchor is fixed.
-        if (!isNamed && ConcealedKeys.AnchorOf(core, body.Plan) is { } anchor)
+        if (!isNamed)
         {
-            var isLarge = LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null;
-            _intents = await core.RunAsync(isLarge, () => body.Plan.WithAnchor(anchor));
+            _intents = await TransactionAnchors.AddAsync(core, body.Plan);
         }
 
         if (PlantedBug.Is(BugChecksLocksEarly) && !MayStage && !(await scope.Holder!.CheckAsync(scope, body.LockedKeys)).Holds)
@@ -203,7 +202,7 @@ internal sealed class TransactionCoordinator(
 
         var isLocked = (body.IsStrict || scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
         return body.Spans.IsEmpty && ((body.ReadOnlyKeys.IsEmpty && body.References is null) || isLocked)
-            ? LockAllAsync(_intents.WithSharedLocks(body.ReadOnlyKeys), at)
+            ? LockAllAsync(at)
             : ReadFirstAsync(at);
     }
 
@@ -212,14 +211,15 @@ internal sealed class TransactionCoordinator(
 
     // Locks everything that is read or written in one round. The locks determine the commit timestamp. If a row expires,
     // they must not commit the transaction at a later timestamp before this node has compared the two.
-    private async Task<GeoResult<TransactionResult>?> LockAllAsync(WritePlan plan, HlcTimestamp at)
+    private async Task<GeoResult<TransactionResult>?> LockAllAsync(HlcTimestamp at)
     {
         if (body.References is { } references && await references.ShareAsync(core, scope) is { } error)
         {
             return Fail(error);
         }
 
-        var attempt = Begin(plan);
+        var plan = Request.IsSome ? _intents : TransactionAnchors.AddForLocks(core, _intents, body.ReadOnlyKeys);
+        var attempt = Begin(plan.WithSharedLocks(body.ReadOnlyKeys));
         return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.References is null && MayStage)
             ? await CommitAsync(attempt, null, [])
             : await EndFailedAttemptAsync(attempt);
@@ -269,6 +269,7 @@ internal sealed class TransactionCoordinator(
         var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.References is null && MayStage;
         return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
+            && MixedGoals.Of(core.View, [.. body.Plan.Keys, .. body.ReadOnlyKeys]) is null
             ? await LockReadsAsync(attempt, read.Found)
             : await CommitAsync(attempt, read.At, read.Found);
     }
@@ -290,17 +291,7 @@ internal sealed class TransactionCoordinator(
     // The writes got a later timestamp than the reads, so lock the rows that were read.
     private async Task<GeoResult<TransactionResult>?> LockReadsAsync(TransactionAttempt attempt, Dictionary<Key, FoundValue> before)
     {
-        RequestState[] parts = [scope.Fork(), scope.Fork()];
-        var asFound = WritePlan.LockUnchanged(body.ReadOnlyKeys.Select(key => before[key]));
-        var locks = new TransactionAttempt(core, resolver, parts[0], asFound, attempt.Tag, Request);
-        var stage = new RangeOperation.UpdateTransactionRecord(
-            attempt.Tag, TransactionVerdict.StageLater, attempt.Latest, [.. attempt.Keys, .. locks.Keys], Request);
-        var locking = parts[0].FinishAsync(locks.WriteIntentsAsync(attempt.Latest, mayMove: false, stages: false).AsTask());
-        var staging = parts[1].FinishAsync(_recovery.UpdateRecordAsync(parts[1], stage));
-        var (isLocked, record) = (await locking, await staging);
-        scope.Join(parts);
-        attempt.Add(locks, record);
-        if (isLocked)
+        if (await attempt.LockUnchangedAsync(body.ReadOnlyKeys.Select(key => before[key])))
         {
             return await CommitAsync(attempt, null, before);
         }
@@ -357,7 +348,10 @@ internal sealed class TransactionCoordinator(
             }
 
             commitAt = record.Timestamp;
-            await resolver.ResolveAsync(scope, attempt, commitAt);
+            if (!await resolver.ResolveAsync(scope, attempt, commitAt))
+            {
+                return Fail(TransactionRefusals.Unknown);
+            }
         }
 
         foreach (var found in attempt.Found)
@@ -377,8 +371,7 @@ internal sealed class TransactionCoordinator(
             var record = attempt.Decided ?? await _recovery.DecideAsync(scope, attempt.Tag, mustEnd: true);
             switch (record?.Status)
             {
-                case TransactionStatus.Committed:
-                    await resolver.ResolveAsync(scope, attempt, record.Timestamp);
+                case TransactionStatus.Committed when await resolver.ResolveAsync(scope, attempt, record.Timestamp):
                     return await ReplayAsync(record.Timestamp, name.Answer);
                 case TransactionStatus.Aborted:
                 case null when !MayStage && !isCommitSent:

@@ -129,11 +129,30 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     /// </summary>
     public async Task FinishSpansAsync(TransactionTag tag, ImmutableArray<KeySpan> spans, HlcTimestamp? commit, TimeSpan timeout)
     {
-        var areResolved = await Task.WhenAll(spans.Select(span => ResolveAsync(new(span.Start, tag.Id, commit), span.End, timeout)));
-        if (commit is not null && Array.TrueForAll(areResolved, static isResolved => isResolved))
+        if (await ResolveSpansAsync(tag.Id, spans, commit, timeout) && commit is not null)
         {
             await RemoveRecordAsync(core.Host.NewRequest(timeout), tag);
         }
+    }
+
+    /// <summary>Resolves the intents of a decided transaction in spans. Returns true when all are resolved.</summary>
+    public async Task<bool> ResolveSpansAsync(TransactionId id, IEnumerable<KeySpan> spans, HlcTimestamp? commit, TimeSpan timeout) =>
+        Array.TrueForAll(
+            await Task.WhenAll(spans.Select(span => ResolveAsync(new(span.Start, id, commit), span.End, timeout))),
+            static isResolved => isResolved);
+
+    /// <summary>Resolves the intents of a decided transaction on some keys. Returns true when all are resolved.</summary>
+    public async Task<bool> ResolveAsync(RequestState scope, TransactionId id, ImmutableArray<Key> all, HlcTimestamp? commit)
+    {
+        var keys = await WithoutDroppedAsync(scope, all);
+        var isDone = true;
+        var error = await KeysByRange.AskAsync(
+            core,
+            scope,
+            keys,
+            part => RangeOperation.Finish.Resolve(id, part.Of(keys), commit),
+            (_, end) => isDone &= end.Outcome is RangeOutcome.Finished);
+        return error is null && isDone;
     }
 
     /// <summary>Updates a transaction record and returns it; null when it cannot be reached or does not exist.</summary>
@@ -173,20 +192,6 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
             ? keys
             : keys.RemoveAll(key => core.Router.IsDropped(core.View, key));
 
-    // True when every intent on the keys is resolved.
-    private async Task<bool> ResolveAsync(RequestState scope, TransactionId id, ImmutableArray<Key> all, HlcTimestamp? commit)
-    {
-        var keys = await WithoutDroppedAsync(scope, all);
-        var isDone = true;
-        var error = await KeysByRange.AskAsync(
-            core,
-            scope,
-            keys,
-            part => RangeOperation.Finish.Resolve(id, part.Of(keys), commit),
-            (_, end) => isDone &= end.Outcome is RangeOutcome.Finished);
-        return error is null && isDone;
-    }
-
     // Null when no intent is known to be missing, and not every range could be asked.
     private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionTag tag, ImmutableArray<Key> listed, HlcTimestamp at)
     {
@@ -211,7 +216,7 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
 
     private async Task<bool?> HasIntentsAsync(RequestState scope, TransactionTag tag, CountedSpan counted, HlcTimestamp at)
     {
-        if ((await WithoutDroppedAsync(scope, [counted.Span.Start])).IsEmpty)
+        if (counted.IsWritten || (await WithoutDroppedAsync(scope, [counted.Span.Start])).IsEmpty)
         {
             return true;
         }

@@ -156,7 +156,7 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
         var (keys, counted) = CountedSpan.Divide(record?.Keys ?? [tag.Anchor]);
         var availability = new RangeAvailability(node);
         var lost = node.System.RangesByStart.Values.FirstOrDefault(range => availability.LossOf(range.Configuration) != RangeLoss.None
-            && (keys.Any(range.Span.Contains) || counted.Any(one => !one.Span.Intersect(range.Span).IsEmpty)));
+            && (keys.Any(range.Span.Contains) || counted.Any(one => !one.IsWritten && !one.Span.Intersect(range.Span).IsEmpty)));
         if (lost is not null)
         {
             _undecidable[tag.Id] = lost.Id;

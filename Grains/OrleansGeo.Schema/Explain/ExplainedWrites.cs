@@ -107,7 +107,8 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         }
 
         var body = new OneShotBody(reads, request, mapped, tables);
-        return new(mapped.Writes.IsEmpty ? ReadRows(ranges, body.KeysRead, body.IsStrict) : Coordinate(ranges, body, isFresh: false));
+        return new(
+            mapped.Writes.IsEmpty ? ReadRows(ranges, body.KeysRead, body.IsStrict) : Coordinate(ranges, body, isNamed, isFresh: false));
     }
 
     private async Task<Planned> PlaceAsync(
@@ -148,7 +149,8 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
 
         var latest = others.IsEmpty ? [.. likely] : others;
         var body = new GuardedBody(core, reads, plan.ToCommit(origin.Anchor), found, HlcTimestamp.Zero) { IsStrict = request.IsStrict };
-        return new(RequestWork.Then(work, Coordinate(ranges, body, isFresh: !body.IsStrict && body.ReadOnlyKeys.All(latest.Contains))));
+        var isFresh = !body.IsStrict && body.ReadOnlyKeys.All(latest.Contains);
+        return new(RequestWork.Then(work, Coordinate(ranges, body, isNamed, isFresh)));
     }
 
     private static RequestWork ReadRows(ExplainedRanges ranges, ImmutableArray<Key> keys, bool isStrict) =>
@@ -156,17 +158,28 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
 
     // In one range, all is one write. Over several ranges, the rows to check are read first, then everything is written at once. A strict
     // transaction locks the rows to check while it writes the others. A large transaction is written in parts, as if over several ranges.
-    private RequestWork Coordinate(ExplainedRanges ranges, ITransactionBody body, bool isFresh)
+    // MixedGoals explains the rounds of a transaction with both goals.
+    private RequestWork Coordinate(ExplainedRanges ranges, ITransactionBody body, bool isNamed, bool isFresh)
     {
         Key[] all = [.. body.Plan.Keys, .. body.ReadOnlyKeys];
         var large = LargePlan.Of(body.Plan, core.Host.TransactionPartBytes);
-        if (large is null && (body.IsStrict || body.ReadOnlyKeys.IsEmpty || ranges.Holding(all).Length == 1))
+        if (large is null && ranges.Holding(all).Length == 1)
         {
             return ranges.Write(all);
         }
 
-        var write = large is null ? ranges.Write(body.Plan.Keys) : ranges.WriteInParts(body.Plan.Keys, large);
-        return body.IsStrict ? RequestWork.Together([write, ranges.Write(body.ReadOnlyKeys)])
-            : RequestWork.Then(isFresh ? RequestWork.None : ranges.Read(body.ReadOnlyKeys), write);
+        var read = body.IsStrict || isFresh ? RequestWork.None : ranges.Read(body.ReadOnlyKeys);
+        ImmutableArray<Key> locked = body.IsStrict ? [.. all] : body.Plan.Keys;
+        if (MixedGoals.Of(core.View, locked) is not { } goals)
+        {
+            var parts = large is null ? ranges.Write(body.Plan.Keys) : ranges.WriteInParts(body.Plan.Keys, large);
+            return RequestWork.Then(read, RequestWork.Together([parts, ranges.Write(locked.Skip(body.Plan.Keys.Length))]));
+        }
+
+        var (zone, region) = (locked.RemoveAll(goals.HasRegionGoal), locked.RemoveAll(key => !goals.HasRegionGoal(key)));
+        var finish = isNamed && zone[0] == locked[0] ? RequestWork.Then(ranges.Write([zone[0]]), ranges.Write(region)) : RequestWork.None;
+        return RequestWork.Then(read, Write(zone), Write(region), finish);
+
+        RequestWork Write(ImmutableArray<Key> keys) => large is null ? ranges.Write(keys) : ranges.WriteInParts(keys, large);
     }
 }

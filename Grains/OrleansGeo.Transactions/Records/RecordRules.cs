@@ -26,7 +26,8 @@ internal readonly record struct RecordDecision(TransactionRecord? Record, bool I
 /// </para>
 /// <para>
 /// The same holds for a <see cref="CountedSpan"/>. The attempt writes no other keys there, so all its intents exist if their number is
-/// right. Each range counts under the latch of its part of the span, and records a read of that part. So no count grows afterwards.
+/// right. Each range counts under the latch of its part of the span, and records a read of that part. So no count grows afterwards. A
+/// span that was <see cref="CountedSpan.IsWritten">written before the staging</see> needs no count: the record proves its intents.
 /// </para>
 /// <para>
 /// <b>What does a missing record mean?</b> Nothing, because records expire. A coordinator that commits has written every intent, and no

@@ -92,7 +92,7 @@ internal static class PlantedBugs
         new("scans.misses-concurrent-rows", Scenario.Swarm, 5),
         new(DigestRead.BugIgnoresLag, Scenario.Swarm, 7),
         new(Localities.ConcealedKeys.BugListsAll, Scenario.Swarm, 3),
-        new(Localities.ConcealedKeys.BugAnchorsAtRow, Scenario.Swarm, 3),
+        new(Localities.TransactionAnchors.BugAnchorsAtRow, Scenario.Swarm, 3),
         new(Protocol.RowConstraints.BugSkipsResults, Scenario.Swarm, 10),
         new(Localities.TriggeredWriter.BugFiresTwice, Scenario.Swarm, 15),
         new(Protocol.GeneratedColumns.BugSkipsPatches, Scenario.Swarm, 50),

@@ -14,7 +14,7 @@ internal sealed class TransactionStory
     /// <summary>A table that survives a zone failure, in the home region.</summary>
     public static readonly TableRef Near = new("geo", "near");
 
-    /// <summary>A table that survives a region failure, in the home region.</summary>
+    /// <summary>A table that survives a region failure, in the home region. In <see cref="WithZoneGoals"/> it does not.</summary>
     public static readonly TableRef Wide = new("geo", "wide");
 
     /// <summary>A table that survives a zone failure, in europe-west1.</summary>
@@ -31,10 +31,15 @@ internal sealed class TransactionStory
 
     /// <summary>Creates the cluster in an existing world.</summary>
     public TransactionStory(SimWorld world, Func<NodeOptions, NodeOptions>? tune = null)
+        : this(world, tune, SurvivalGoal.Region)
+    {
+    }
+
+    private TransactionStory(SimWorld world, Func<NodeOptions, NodeOptions>? tune, SurvivalGoal wideGoal)
     {
         Host = new(world, tune, syncMicros: 200);
         Create(Near, SurvivalGoal.Zone, null);
-        Create(Wide, SurvivalGoal.Region, null);
+        Create(Wide, wideGoal, null);
         Create(Far, SurvivalGoal.Zone, "europe-west1");
         Host.RunFor(3_000);
         foreach (var table in Tables)
@@ -73,6 +78,9 @@ internal sealed class TransactionStory
 
     /// <summary>Ids of the attempts whose intents were sent over the network.</summary>
     public HashSet<TransactionId> Attempts { get; } = [];
+
+    /// <summary>Returns a story whose tables have one goal, so that a transaction over all of them writes its intents at once.</summary>
+    public static TransactionStory WithZoneGoals(ulong seed) => new(new(seed), null, SurvivalGoal.Zone);
 
     /// <summary>Runs an action once, when the first matching message has been sent.</summary>
     public void Once(Func<Passing, bool> matches, Action then) => _once.Add((matches, then));

@@ -34,7 +34,7 @@ public sealed class RestrictedTransactionTests
     }
 
     [Fact]
-    [ShowsPlantedBug(ConcealedKeys.BugAnchorsAtRow, Leak)]
+    [ShowsPlantedBug(TransactionAnchors.BugAnchorsAtRow, Leak)]
     public void Intents_in_another_region_do_not_name_the_first_row()
     {
         var story = new ClinicStory();

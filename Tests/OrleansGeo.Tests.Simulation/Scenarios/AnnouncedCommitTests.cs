@@ -32,10 +32,11 @@ public sealed class AnnouncedCommitTests
         var near = Host.LeaseholderOf(Near);
         _story.Lose(passing => passing.To == near && passing.Operation is RangeOperation.AnnounceCommit);
         var at = CommitWithoutCleanup();
+        var other = new TransactionRequest(TransactionIsolation.Serializable, [], [], [new(Near.Table, PutOf("x", 1)), Add(Far, "k")]);
         var (expected, ms) = Host.Measure(long[] () => next switch
         {
             "write" when Ok(_story.Put(1, Far, "k", 7)).Version > at => [1, 0, 7],
-            "transaction" when Ok(_story.Transact(1, AddOne("k", Wide, Far))).CommitTimestamp > at => [1, 1, 2],
+            "transaction" when Ok(_story.Transact(1, other)).CommitTimestamp > at => [1, 0, 2],
             "scan" when ScanFar() == 1 => [1, 0, 1],
             _ => [],
         });

@@ -11,7 +11,7 @@ public sealed class CoordinatorCrashTests
 {
     private const int Coordinator = 4;
     private const long EndsWithinMs = 5_000;
-    private readonly TransactionStory _story = new(21);
+    private readonly TransactionStory _story = TransactionStory.WithZoneGoals(21);
 
     /// <summary>A step of a transaction.</summary>
     public enum Step

@@ -145,7 +145,7 @@ public sealed class ExplainTests
             Check("two writes", node, i => Transact([], [(near, $"{i}"), (far, $"{i}")]), Math.Max(toEast, toEurope));
             Check("read far, write near", node, i => Transact([(far, "a")], [(near, $"{i}"), (near, "b")]), toEurope, toEast);
             Check("read everywhere, write near", node, i => Transact([(everywhere, "a")], [(near, $"{i}")]), toEast);
-            Check("write wide and near", node, i => Transact([], [(near, $"{i}"), (wide, $"{i}")]), toEast, 64);
+            Check("write wide and near", node, i => Transact([], [(near, $"{i}"), (wide, $"{i}")]), toEast, toEast, 64);
             Check("write everywhere and near", node, i => Transact([], [(near, $"{i}"), (everywhere, $"{i}")]), toEast, Farthest(East));
         }
 

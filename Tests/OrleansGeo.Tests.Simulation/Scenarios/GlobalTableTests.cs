@@ -120,6 +120,7 @@ public sealed class GlobalTableTests(ITestOutputHelper output)
     public void A_transaction_reads_locally_and_writes_with_one_long_round_trip()
     {
         TableRef[] global = [s_zonal, s_regional];
+        TableRef[] written = [s_regional, ScenarioHost.Regional];
         foreach (var (node, rttMs) in s_callers)
         {
             foreach (var table in global)
@@ -130,10 +131,10 @@ public sealed class GlobalTableTests(ITestOutputHelper output)
             _host.RunFor(600);
             AssertMs(MedianOf(node, global, []), 0);
             AssertMs(MedianOf(node, global, [ScenarioHost.Zonal]), rttMs);
-            AssertMs(MedianOf(node, [], global), rttMs + FarthestMs);
+            AssertMs(MedianOf(node, [], written), rttMs + FarthestMs);
 
             // Rows that are only read cost their own trip first.
-            AssertMs(MedianOf(node, [ScenarioHost.Zonal], global), rttMs + rttMs + FarthestMs);
+            AssertMs(MedianOf(node, [ScenarioHost.Zonal], written), rttMs + rttMs + FarthestMs);
         }
     }
 

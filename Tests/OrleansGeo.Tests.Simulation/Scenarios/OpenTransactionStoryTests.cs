@@ -398,7 +398,7 @@ public sealed class OpenTransactionStoryTests
         var rows = Read(TransactionStory.Wide, TransactionStory.Near);
         foreach (var (node, first, trips) in ((int, TransactionStep, int)[])
         [
-            (1, rows, 1), (1, Scan(TransactionStory.Wide), 1), (West, rows, 2), (West, Scan(TransactionStory.Wide), 3),
+            (1, rows, 1), (1, Scan(TransactionStory.Wide), 1), (West, rows, 3), (West, Scan(TransactionStory.Wide), 4),
         ])
         {
             _story.Host.RunFor(1_000);

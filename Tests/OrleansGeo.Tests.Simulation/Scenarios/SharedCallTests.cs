@@ -39,15 +39,18 @@ public sealed class SharedCallTests
     [Fact]
     public void The_intents_of_a_commit_for_one_node_share_a_call()
     {
-        var (leaseholder, zonal) = (_host.NodeOf(_host.LeaseholderOf(s_table)).Self.Name, _host.RangeOf(ScenarioHost.Zonal).Id.Value);
+        var global = new TableRef("geo", "global");
+        _host.CreateTable(global, SurvivalGoal.Zone, new TableLocality.Global());
+        _host.RunFor(3_000);
+        var (leaseholder, zonal) = (_host.NodeOf(_host.LeaseholderOf(global)).Self.Name, _host.RangeOf(ScenarioHost.Zonal).Id.Value);
         Ok(_host.Ask(1, store => store.TransferLeaderAsync(zonal, leaseholder, RequestOptions.Default, default)));
-        var caller = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _host.LeaseholderOf(s_table)).Value;
-        var (put, options) = (Put("a"), RequestOptions.Default);
+        var caller = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _host.LeaseholderOf(global)).Value;
+        var (put, options) = (Put("a") with { Table = global.Table }, RequestOptions.Default);
         TransactionRequest both = new(TransactionIsolation.Serializable, [], [], [put, put with { Table = ScenarioHost.Zonal.Table }]);
         _host.RunFor(1_000);
-        Ok(_host.Write(caller, s_table, "b", "v"));
+        Ok(_host.Write(caller, global, "b", "v"));
         Ok(_host.Write(caller, ScenarioHost.Zonal, "b", "v"));
-        Assert.Equal(_host.LeaseholderOf(s_table), _host.LeaseholderOf(ScenarioHost.Zonal));
+        Assert.Equal(_host.LeaseholderOf(global), _host.LeaseholderOf(ScenarioHost.Zonal));
 
         // The zonal range answers first. The reply of the other follows as a message.
         var (answer, ms) = _host.Measure(() => _host.Ask(caller, store => store.TransactAsync("geo", both, options, default)));

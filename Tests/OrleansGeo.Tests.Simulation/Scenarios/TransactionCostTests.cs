@@ -55,9 +55,15 @@ public sealed class TransactionCostTests
     public void A_transaction_across_regions_costs_its_slowest_participant_once()
     {
         Paid(Median(1, default, [], [TransactionStory.Near, TransactionStory.Far]), HomeToVoterMs, 1);
-        Paid(Median(1, default, [], [TransactionStory.Wide, TransactionStory.Far]), HomeToVoterMs, 1);
         Paid(Median(4, default, [], [TransactionStory.Near, TransactionStory.Far]), WestToFarMs, 1);
-        Paid(Median(4, default, [], [TransactionStory.Wide, TransactionStory.Far]), WestToFarMs, 1);
+    }
+
+    [Fact]
+    public void A_transaction_with_both_goals_writes_its_rows_with_the_zone_goal_first()
+    {
+        Paid(Median(1, default, [], [TransactionStory.Near, TransactionStory.Wide]), HomeToVoterMs, 1);
+        Paid(Median(1, default, [], [TransactionStory.Wide, TransactionStory.Far]), HomeToVoterMs * 2, 2);
+        Paid(Median(4, default, [], [TransactionStory.Wide, TransactionStory.Far]), WestToFarMs + WestToHomeMs + HomeToVoterMs, 3);
         Paid(Median(7, default, [], [TransactionStory.Wide, TransactionStory.Far]), HomeToVoterMs * 2, 2);
     }
 
@@ -77,11 +83,11 @@ public sealed class TransactionCostTests
     {
         _pushes = true;
         Paid(Median(1, default, [TransactionStory.Far], [TransactionStory.Near, s_near2]), HomeToVoterMs * 2, 2);
-        Paid(Median(1, default, [TransactionStory.Far], [TransactionStory.Wide, s_wide2]), HomeToVoterMs * 3, 3);
+        Paid(Median(1, default, [TransactionStory.Far], [TransactionStory.Wide, s_wide2]), HomeToVoterMs * 4, 4);
         OlderBuild.StopForwarding(_story.Host);
         Paid(Median(4, default, [TransactionStory.Near], [TransactionStory.Near, s_near2]), WestToHomeMs * 3, 3);
         const double WriteMs = WestToHomeMs + HomeToVoterMs;
-        Paid(Median(4, default, [TransactionStory.Near], [TransactionStory.Wide, s_wide2]), WestToHomeMs + (2 * WriteMs), 5);
+        Paid(Median(4, default, [s_wide2], [TransactionStory.Wide, s_wide2]), WestToHomeMs + (2 * WriteMs), 5);
     }
 
     [Fact]
@@ -104,8 +110,8 @@ public sealed class TransactionCostTests
         Paid(Median(1, Strict, [TransactionStory.Near], [TransactionStory.Wide, s_wide2]), HomeToVoterMs, 1);
         Paid(Median(1, Strict, [TransactionStory.Wide], [TransactionStory.Near, s_near2]), HomeToVoterMs, 1);
         Paid(Median(1, Strict, [TransactionStory.Far], [TransactionStory.Near, s_near2]), HomeToVoterMs, 1);
-        Paid(Median(1, Strict, [TransactionStory.Far], [TransactionStory.Wide, s_wide2]), HomeToVoterMs, 1);
-        Paid(Median(4, Strict, [TransactionStory.Far], [TransactionStory.Wide, s_wide2]), WestToFarMs, 1);
+        Paid(Median(1, Strict, [TransactionStory.Far], [TransactionStory.Wide, s_wide2]), HomeToVoterMs * 2, 2);
+        Paid(Median(4, Strict, [TransactionStory.Far], [TransactionStory.Near, s_near2]), WestToFarMs, 1);
     }
 
     private (GeoResult<TransactionResult> Result, double Ms) Median(

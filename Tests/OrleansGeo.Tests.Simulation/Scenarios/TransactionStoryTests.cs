@@ -14,7 +14,7 @@ public sealed class TransactionStoryTests
     // below the time after which a waiting transaction aborts another one regardless of age.
     private const long DeadlockEndsWithinMs = 1_500;
 
-    private readonly TransactionStory _story = new(22);
+    private readonly TransactionStory _story = TransactionStory.WithZoneGoals(22);
 
     [Fact]
     [ShowsPlantedBug("transactions.nobody-gives-way", "Code = outcome-unknown")]

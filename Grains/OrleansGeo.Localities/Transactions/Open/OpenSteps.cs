@@ -225,7 +225,8 @@ internal sealed class OpenSteps(
 
         // A commit that is in doubt must be found again, so its anchor stays.
         var body = new OpenBody(core, _reads, transaction, transaction.Anchor);
-        if (transaction is { Anchor: null, IsInDoubt: false } && ConcealedKeys.AnchorOf(core, body.Plan) is { } anchor)
+        if (transaction is { Anchor: null, IsInDoubt: false } && !body.Plan.Writes.IsEmpty
+            && TransactionAnchors.Choose(core, body.Plan, body.IsStrict ? body.ReadOnlyKeys : []) is { } anchor)
         {
             transaction.Anchor = anchor;
             body = new(core, _reads, transaction, anchor);

@@ -108,6 +108,7 @@ internal sealed class CommitPipelines(GatewayServices core)
         // The record beside the row lists all keys, and each intent names the row.
         return LargePlan.Of(plan, core.Host.TransactionPartBytes) is null && TransactionAttempt.ListsKeys(core, plan.Keys.Length)
             && plan.Keys.All(key => core.Router.Find(core.View, key) is { IsGlobal: false }) && Domicile.IsOne(core, plan.Keys)
+            && MixedGoals.Of(core.View, plan.Keys) is null
             ? plan
             : null;
     }
