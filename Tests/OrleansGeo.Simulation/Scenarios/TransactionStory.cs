@@ -80,7 +80,8 @@ internal sealed class TransactionStory
     public HashSet<TransactionId> Attempts { get; } = [];
 
     /// <summary>Returns a story whose tables have one goal, so that a transaction over all of them writes its intents at once.</summary>
-    public static TransactionStory WithZoneGoals(ulong seed) => new(new(seed), null, SurvivalGoal.Zone);
+    public static TransactionStory WithZoneGoals(ulong seed, Func<NodeOptions, NodeOptions>? tune = null) =>
+        new(new(seed), tune, SurvivalGoal.Zone);
 
     /// <summary>Runs an action once, when the first matching message has been sent.</summary>
     public void Once(Func<Passing, bool> matches, Action then) => _once.Add((matches, then));

@@ -25,7 +25,7 @@ public sealed class AnnouncedCommitTests
     [InlineData("transaction")]
     [InlineData("scan")]
     [ShowsPlantedBug(RowApplier.BugLeavesNoReceipt, "Expected: [1, 0, 7] Actual: [0, 0, 7]", "write")]
-    [ShowsPlantedBug(RangeData.BugReplacesAnnounced, "Expected: [1, 1, 2] Actual: [0, 1, 2]", "transaction")]
+    [ShowsPlantedBug(RangeData.BugReplacesAnnounced, "Expected: [1, 0, 2] Actual: [0, 0, 2]", "transaction")]
     public void Recovery_commits_a_transaction_whose_intent_was_resolved_early(string next)
     {
         // The range of the record must not resolve its own intent early too, or nothing would need the recovery.

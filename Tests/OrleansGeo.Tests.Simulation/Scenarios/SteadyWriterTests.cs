@@ -153,7 +153,7 @@ public sealed class SteadyWriterTests
 
     [Fact]
     [ShowsPlantedBug("transactions.looks-past-holds", "Actual: ConditionChecked { Holds = False")]
-    [ShowsPlantedBug("transactions.never-holds", "Actual: ConditionChecked { Holds = False")]
+    [ShowsPlantedBug("transactions.never-holds", "no shared lock was taken")]
     public void A_shared_lock_that_is_not_yet_committed_is_found_by_recovery()
     {
         // If recovery missed the shared lock, it would abort the transaction, while the coordinator is told that all intents were written.

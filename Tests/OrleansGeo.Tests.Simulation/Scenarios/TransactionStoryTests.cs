@@ -224,7 +224,7 @@ public sealed class TransactionStoryTests
     {
         // Timestamps are closed so late that only the effect of the recovery keeps the late intent above the timestamp at which recovery
         // looked for it.
-        var story = new TransactionStory(24, static options => options with { ClosedTargetMs = 60_000 });
+        var story = TransactionStory.WithZoneGoals(24, static options => options with { ClosedTargetMs = 60_000 });
         var near = story.Host.RangeOf(TransactionStory.Near).Id;
         RangeOperation.WriteIntents? intents = null;
         var looked = false;
