@@ -21,8 +21,8 @@ internal static class RangeNames
     /// <summary>Names a range in a message, for example "range r7 of shop.orders in us-east1".</summary>
     public static string Describe(this SystemView view, RangeDescriptor range) =>
         range.PartitionId == 0 ? $"range {range.Id} of the system data"
-        : view.HomeOf(range) is [_, ..] home ? $"range {range.Id} of {view.OwnerNameOf(range)} in {home}"
-        : $"range {range.Id} of {view.OwnerNameOf(range)}";
+        : view.HomeOf(range) is [_, ..] home ? $"range {range.Id} of {OwnerInMessage(view, range)} in {home}"
+        : $"range {range.Id} of {OwnerInMessage(view, range)}";
 
     /// <summary>Returns the same as the facts of an error.</summary>
     public static ImmutableSortedDictionary<string, string> FactsOf(this SystemView view, RangeDescriptor range)
@@ -31,4 +31,10 @@ internal static class RangeNames
         facts = view.OwnerOf(range).TableInUse() is { } table ? facts.Add("database", table.Database).Add("table", table.Table) : facts;
         return view.HomeOf(range) is [_, ..] home ? facts.Add("homeRegion", home) : facts;
     }
+
+    // Until its transaction commits, a new table is stored like a dropped one.
+    private static string OwnerInMessage(SystemView view, RangeDescriptor range) =>
+        view.TableOf(range.PartitionId)?.Info is { Hold: not null } table && HeldTables.IsHidden(table)
+            ? $"a new table of {table.Database}"
+            : view.OwnerNameOf(range);
 }
