@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>The writes of one decision about a change of the catalog.</summary>
@@ -44,6 +46,9 @@ internal readonly record struct CatalogEnd(byte[]? Record, HlcTimestamp Version,
 /// </summary>
 internal sealed class CatalogCommit(GatewayServices core)
 {
+    /// <summary>Test builds only: each search for an earlier attempt leaves a refused decision, which all later ones must pass.</summary>
+    public const string BugSearchUsesDecision = "catalog.search-uses-decision";
+
     private static readonly Precondition s_contradiction = new([], true, true, []);
     private readonly IdempotencyTable _idempotency = new(core.Host.Time);
     private readonly CatalogReader _reader = new(core);
@@ -79,6 +84,13 @@ internal sealed class CatalogCommit(GatewayServices core)
         return RunAsync(scope, new(database, SystemKeys.Operation(id), scope.IdempotencyKey, RequestIds.Hash(content)), () => decide(id));
     }
 
+    /// <summary>
+    /// Returns the end of an earlier attempt of a request with a client's key; the default if none has made its change. It records nothing,
+    /// so it does not stop a delayed attempt, and later decisions do not have to pass it.
+    /// </summary>
+    public Task<CatalogEnd> FindAsync(RequestState scope, CatalogRequest request) =>
+        ReplayAsync(scope, request, PlantedBug.Is(BugSearchUsesDecision) ? Contradiction(request) : null, error: null);
+
     /// <summary>Executes writes that were decided already, all or none. The records show whether they were executed.</summary>
     public Task<CallEnd> WriteOnceAsync(RequestState scope, params ImmutableArray<KeyWrite> writes) =>
         WriteAsync(scope, new(string.Empty, writes[0].Key, null, RequestIds.Hash("write once")), 0, writes);
@@ -93,11 +105,17 @@ internal sealed class CatalogCommit(GatewayServices core)
             {
                 return request.IdempotencyKey is not null
                     && error!.Kind is GeoErrorKind.AlreadyExists or GeoErrorKind.NotFound or GeoErrorKind.Unprocessable
-                    ? await ReplayAsync(scope, request, error)
+                    ? await ReplayAsync(scope, request, Contradiction(request), error)
                     : new(null, default, error);
             }
 
+            // The refusals of earlier attempts say nothing about this plan.
             var end = await WriteAsync(scope, request, decision, plan.Writes);
+            while (end.Outcome is RangeOutcome.Refused { IsRecorded: true } && request.IdempotencyKey is not null)
+            {
+                end = await WriteAsync(scope, request, ++decision, plan.Writes);
+            }
+
             switch (end.Outcome)
             {
                 case RangeOutcome.Written written:
@@ -150,12 +168,17 @@ internal sealed class CatalogCommit(GatewayServices core)
         return plan is null ? (null, error) : UseLinks.Follow(core.View, plan.Writes);
     }
 
-    private async Task<CatalogEnd> ReplayAsync(RequestState scope, CatalogRequest request, GeoError error)
+    private static KeyWrite Contradiction(CatalogRequest request) =>
+        new(WriteKind.Put, request.Anchor, ReadOnlyMemory<byte>.Empty, s_contradiction);
+
+    // With a refused write, the first decision without a record gets one.
+    private async Task<CatalogEnd> ReplayAsync(RequestState scope, CatalogRequest request, KeyWrite? refused, GeoError? error)
     {
         for (var decision = 0; !scope.IsOver; decision++)
         {
-            var end = await WriteAsync(
-                scope, request, decision, [new(WriteKind.Put, request.Anchor, ReadOnlyMemory<byte>.Empty, s_contradiction)]);
+            var end = await (refused is { } write
+                ? WriteAsync(scope, request, decision, [write])
+                : core.AskAsync(scope, request.Anchor, IdempotencyLookup.FindRecord(request.Anchor, NameOf(request, decision))));
             switch (end.Outcome)
             {
                 case RangeOutcome.Written written:
@@ -164,8 +187,10 @@ internal sealed class CatalogCommit(GatewayServices core)
                     return new(null, default, IdempotencyTable.Mismatch);
                 case RangeOutcome.Refused { IsRecorded: true }:
                     break;
+                case RangeOutcome.Refused:
+                    return new(null, default, error);
                 default:
-                    return new(null, default, end.Error ?? error);
+                    return new(null, default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
             }
         }
 
@@ -174,11 +199,13 @@ internal sealed class CatalogCommit(GatewayServices core)
 
     private Task<CallEnd> WriteAsync(RequestState scope, CatalogRequest request, int decision, ImmutableArray<KeyWrite> writes)
     {
-        var id = request.IdempotencyKey is { } key ? RequestIds.FromKey(request.Database, key, -1 - decision) : core.RandomId();
-        var retainMs = (long)IdempotencyTable.Kept.TotalMilliseconds;
-        return core.AskAsync(
-            scope, request.Anchor, new RangeOperation.Write(writes, id, request.Body, retainMs, request.IdempotencyKey is not null));
+        var name = NameOf(request, decision);
+        var write = new RangeOperation.Write(writes, name.Id, name.BodyHash, name.RetainMs, request.IdempotencyKey is not null);
+        return core.AskAsync(scope, request.Anchor, write);
     }
+
+    private RequestName NameOf(CatalogRequest request, int decision) => IdempotencyTable.NameOf(
+        request.IdempotencyKey is { } key ? RequestIds.FromKey(request.Database, key, -1 - decision) : core.RandomId(), request.Body);
 
     // Returns the record at the anchor after the change, or before it if the change removed the record. A replay cannot know it otherwise.
     private async Task<CatalogEnd> CompleteAsync(RequestState scope, CatalogRequest request, RangeOutcome.Written written)

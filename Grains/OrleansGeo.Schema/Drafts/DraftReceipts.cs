@@ -35,13 +35,8 @@ internal sealed class DraftReceipts(GatewayServices core, CatalogCommit commit)
     }
 
     /// <summary>Returns the answer of the publication with the key of a receipt, which is null if there is none.</summary>
-    public async Task<CatalogEnd> FindAsync(RequestState scope, string database, DraftReceipt receipt)
-    {
-        var missing = new GeoError(GeoErrorKind.NotFound, "operation-not-found", "no draft was published under this key");
-        var end = await commit.RunAsync(
-            scope, RequestOf(database, receipt), () => Task.FromResult<(CatalogPlan?, GeoError?)>((null, missing)));
-        return ReferenceEquals(end.Error, missing) ? default : end;
-    }
+    public Task<CatalogEnd> FindAsync(RequestState scope, string database, DraftReceipt receipt) =>
+        commit.FindAsync(scope, RequestOf(database, receipt));
 
     /// <summary>Returns null when no draft has the key of a receipt.</summary>
     public async Task<GeoError?> AwaitFreeAsync(RequestState scope, DraftReceipt receipt)

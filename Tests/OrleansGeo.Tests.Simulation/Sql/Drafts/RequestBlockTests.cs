@@ -1,5 +1,6 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Rights;
+using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
@@ -356,6 +357,29 @@ public sealed class RequestBlockTests
         Assert.True(locked.IsCompleted, "the deadlock stays");
         Ok(_story.Finish(script));
         Assert.Equal("5; 5; 5; 5", _story.Values());
+    }
+
+    [Fact]
+    [ShowsPlantedBug(CatalogCommit.BugSearchUsesDecision, "the failed attempts have left work")]
+    public void Attempts_that_fail_during_an_outage_leave_no_work_for_the_one_that_commits()
+    {
+        const string Text = $"CREATE TABLE IF NOT EXISTS t (); {Add}; TABLE far";
+        Ok(Host.Define("CREATE TABLE far () LOCALITY REGIONAL IN \"us-west1\""));
+        var west = ScenarioHost.NodesOf("us-west1");
+        Host.Crash(west);
+        Host.RunFor(10_000);
+        for (var attempt = 0; attempt < 20; attempt++)
+        {
+            Assert.Equal("quorum-unavailable", Host.Define(Text, options: s_keyed).Error?.Code);
+        }
+
+        Host.Restart(west);
+        Host.RunFor(10_000);
+        var (repeated, fresh) = (MsOf(s_keyed), MsOf(s_keyed with { IdempotencyKey = "other" }));
+        Assert.True(repeated < fresh + 1_000, $"the failed attempts have left work: {repeated} ms instead of {fresh}");
+        Assert.Equal("10; 10; 10; 10", _story.Values());
+
+        double MsOf(RequestOptions options) => Host.Measure(() => Ok(Host.Define(Text, options: options, node: west[0].Value))).Ms;
     }
 
     private void Fill(string table, int rows)
