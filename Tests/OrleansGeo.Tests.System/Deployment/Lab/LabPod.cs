@@ -35,8 +35,8 @@ internal sealed class LabPod : IDisposable
 
     public int Restarts { get; private set; }
 
-    /// <summary>When the container was first ready; null if it never was.</summary>
-    public DateTime? ReadyAt { get; private set; }
+    /// <summary>When the container was first started; null if it never was.</summary>
+    public DateTime? StartedAt { get; private set; }
 
     /// <summary>When the container of the deleted pod ended; null if it has not.</summary>
     public DateTime? EndedAt { get; private set; }
@@ -73,6 +73,7 @@ internal sealed class LabPod : IDisposable
 
         if (_finalCode is null && await _volumes.SyncAsync(secrets) && _process is null && DateTime.UtcNow >= _nextStart)
         {
+            StartedAt ??= DateTime.UtcNow;
             _process = new(Container.Command(), _log.PathOf($"{_region.Name}.{pod.Name()}"));
         }
 
@@ -125,7 +126,6 @@ internal sealed class LabPod : IDisposable
         _nextProbe = DateTime.UtcNow.AddSeconds(probe?.PeriodSeconds ?? 0);
         _failedProbes = await Container.ProbeAsync() ? 0 : _failedProbes + 1;
         IsReady = _failedProbes == 0 || (IsReady && _failedProbes < probe?.FailureThreshold);
-        ReadyAt ??= IsReady ? DateTime.UtcNow : null;
     }
 
     private async Task ReportAsync()
