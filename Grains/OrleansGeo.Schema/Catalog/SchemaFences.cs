@@ -15,6 +15,9 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: the same for the tables of a dropped database.</summary>
     public const string BugReusesDatabaseName = "dropping.reuses-database-name-early";
 
+    /// <summary>Test builds only: the tables of a purged database are removed while their ranges still accept writes.</summary>
+    public const string BugForgetsPurged = "dropping.forgets-purged-database";
+
     /// <summary>Test builds only: a change outside a draft waits for no open transaction.</summary>
     public const string BugSparesNone = "schema.fence-aborts-users";
 
@@ -65,22 +68,22 @@ internal sealed class SchemaFences(GatewayServices core)
     }
 
     /// <summary>
-    /// Returns null when the ranges of all dropped tables that had some names reject requests, also in dropped databases of the same name.
-    /// The ranges of a database that is not kept are removed without waiting for them.
+    /// Returns null when the ranges of all dropped tables that had some names reject requests, also in dropped or purged databases of the
+    /// same name.
     /// </summary>
     public async Task<GeoError?> CloseFormerAsync(RequestState scope, string database, IReadOnlySet<string> names)
     {
         var view = core.View;
         foreach (var dropped in view.Dropped.Values.Select(static record => record.Info).Where(table =>
-            DroppedTables.PlainName(table.Database) == database && table.Id > view.DatabaseOrDropped(table.Database)?.Id
-            && names.Contains(DroppedTables.PlainName(table.Spec.Name))
+            DroppedTables.PlainName(table.Database) == database && names.Contains(DroppedTables.PlainName(table.Spec.Name))
             && !PlantedBug.Is(table.Database == database ? BugReusesName : BugReusesDatabaseName)))
         {
             if (await CloseAsync(scope, dropped) is { } late)
             {
                 var name = DroppedTables.PlainName(dropped.Spec.Name);
                 return CatalogCommit.Unconfirmed(
-                    $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}");
+                    $"the table has its name, but nodes that are cut off may still use a dropped {name}; decommission them if they "
+                    + $"will not come back: {late.Detail}");
             }
         }
 
@@ -152,11 +155,40 @@ internal sealed class SchemaFences(GatewayServices core)
             return late;
         }
 
+        var spans = table.Partitions.Where(one => !IsUnknown(one)).Select(static one => TableKeys.Span(one.Id));
+        return await FenceAsync(scope, table, spans, version, report);
+    }
+
+    /// <summary>
+    /// Returns null when the ranges of a dropped table reject every version that it had in use, are gone, or have lost their majority with
+    /// decommissioned nodes.
+    /// </summary>
+    public async Task<GeoError?> CloseAsync(RequestState scope, TableInfo dropped)
+    {
+        var closed = DroppedTables.IsKeptName(dropped.Spec.Name) ? dropped : DroppedTables.Kept(dropped);
+        for (var round = 0; core.View.Dropped.ContainsKey(dropped.Id) && !AreRaised(closed); round++)
+        {
+            var ranges = core.View.RangesByStart.Values.Where(range => closed.HomeOf(range.PartitionId) is not null).ToLookup(IsGivenUp);
+            var error = await (ranges.Contains(true)
+                ? FenceAsync(scope, closed, ranges[false].Select(static range => range.Span), closed.MinSchemaVersion)
+                : RaiseAsync(scope, closed));
+            if (error is not { Kind: GeoErrorKind.DeadlineExceeded } || scope.IsOver)
+            {
+                return error?.Kind == GeoErrorKind.NotFound ? null : error;
+            }
+
+            await core.BackOffAsync(scope, round);
+        }
+
+        return null;
+    }
+
+    private async Task<GeoError?> FenceAsync(
+        RequestState scope, TableInfo table, IEnumerable<KeySpan> spans, int version, Action<int>? report = null)
+    {
         var isDone = true;
         var error = await SpansByRange.AskAsync(
-            core, scope,
-            table.Partitions.Where(one => !IsUnknown(one)).Select(static one => TableKeys.Span(one.Id)),
-            span => new RangeOperation.Fence(span, version),
+            core, scope, spans, span => new RangeOperation.Fence(span, version),
             end =>
             {
                 var enforced = end.Outcome is RangeOutcome.Described { Descriptors: [var range] } ? range.MinSchemaVersion : -1;
@@ -169,21 +201,7 @@ internal sealed class SchemaFences(GatewayServices core)
     private bool IsUnknown(TablePartition partition) =>
         core.View.TableOf(partition.Id) is null && !core.Router.KnowsTableOf(core.View, TableKeys.Span(partition.Id).Start);
 
-    // Returns null when the ranges of a dropped table reject every version that it had in use, or are gone.
-    private async Task<GeoError?> CloseAsync(RequestState scope, TableInfo dropped)
-    {
-        var closed = DroppedTables.IsKeptName(dropped.Spec.Name) ? dropped : DroppedTables.Kept(dropped);
-        for (var round = 0; core.View.Dropped.ContainsKey(dropped.Id); round++)
-        {
-            var error = await RaiseAsync(scope, closed);
-            if (error is not { Kind: GeoErrorKind.DeadlineExceeded } || scope.IsOver)
-            {
-                return error?.Kind == GeoErrorKind.NotFound ? null : error;
-            }
-
-            await core.BackOffAsync(scope, round);
-        }
-
-        return null;
-    }
+    // An operator has stated that the majority of its voters will not come back.
+    private bool IsGivenUp(RangeDescriptor range) => range.Configuration.Voters is var voters && voters.Count(
+        voter => core.Host.IsLive(voter) || (core.View.Nodes.ContainsKey(voter) && !core.View.IsLeaving(voter))) <= voters.Length / 2;
 }

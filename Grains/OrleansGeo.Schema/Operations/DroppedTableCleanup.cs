@@ -17,8 +17,8 @@ namespace OrleansGeo.Schema.Operations;
 /// is still locked afterwards by a transaction that began there, that transaction has not committed.
 /// </para>
 /// <para>
-/// The cleanup waits without limit for ranges that do not answer. If the database is removed too, it does not wait: no row is left that
-/// could be locked.
+/// The cleanup waits without limit for ranges that do not answer. If the database is removed too, no row is left that could be locked.
+/// Then the ranges need only reject nodes that do not know of the drop: without the record, a new table could get the name before that.
 /// </para>
 /// </summary>
 internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
@@ -70,7 +70,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
 
         for (var round = 0; !scope.IsOver; round++)
         {
-            if (!HasDatabase(table.Info.Database) || await IsFinishedAsync(scope, table.Info))
+            if (await (HasDatabase(table.Info.Database) ? IsFinishedAsync(scope, table.Info) : IsClosedAsync(scope, table.Info)))
             {
                 await RemoveAsync(scope, table);
                 return;
@@ -79,6 +79,9 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
             await core.BackOffAsync(scope, round);
         }
     }
+
+    private async Task<bool> IsClosedAsync(RequestState scope, TableInfo table) =>
+        PlantedBug.Is(SchemaFences.BugForgetsPurged) || await fences.CloseAsync(scope, table) is null;
 
     // The first answer proves that a range admits no new requests. Only the second covers the requests that it had admitted before.
     private async Task<bool> IsFinishedAsync(RequestState scope, TableInfo table) =>

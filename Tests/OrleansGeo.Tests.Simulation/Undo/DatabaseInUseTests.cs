@@ -114,4 +114,39 @@ public sealed class DatabaseInUseTests
 
         Assert.False(created.IsOk && _host.Write(4, new("d", "t"), "a", "1").IsOk, "a write to the new database went to the dropped one");
     }
+
+    [Fact]
+    [ShowsPlantedBug(SchemaFences.BugForgetsPurged, "a write to the new database went to the purged one")]
+    public void So_is_the_name_of_a_purged_database()
+    {
+        PurgeWhileCutOff();
+
+        var created = _host.Define("CREATE TABLE t (k text PRIMARY KEY, v text)", "d", new(TimeSpan.FromSeconds(5)));
+
+        Assert.False(created.IsOk && _host.Write(4, new("d", "t"), "a", "1").IsOk, "a write to the new database went to the purged one");
+        _host.Cluster.Network.HealAll();
+        _host.RunUntil(() => _host.NodeOf(new(1)).System.Dropped.IsEmpty, 30_000, "the purged table stays");
+    }
+
+    [Fact]
+    public void A_purged_database_does_not_wait_for_nodes_that_are_decommissioned()
+    {
+        PurgeWhileCutOff();
+        foreach (var lost in new[] { "n4", "n5" })
+        {
+            Ok(_host.Ask(1, store => store.ChangeNodeAsync(lost, NodeLifecycleAction.Leave, true, SqlHost.Patient, default)));
+        }
+
+        Ok(_host.Define("CREATE TABLE t (k text PRIMARY KEY, v text)", "d"));
+        _host.RunUntil(() => _host.NodeOf(new(1)).System.Dropped.IsEmpty, 30_000, "the purged table stays");
+    }
+
+    private void PurgeWhileCutOff()
+    {
+        _host.Cluster.Network.Partition(WanSide.Regions("us-west1"), CutDirection.Both);
+        _host.DefineEach("DROP DATABASE d; CREATE DATABASE d");
+        var kept = _host.NodeOf(new(1)).System.DroppedDatabases.Values.Single().Spec.Name;
+        Ok(_host.Ask(1, store => store.PurgeDatabaseAsync(kept, SqlHost.Patient, default)));
+        _host.RunFor(10_000);
+    }
 }
