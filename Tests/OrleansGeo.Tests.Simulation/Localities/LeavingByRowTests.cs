@@ -127,5 +127,26 @@ public sealed class LeavingByRowTests
         Assert.All(operations, operation => Assert.True(_story.EndOf(operation) is { State: OperationState.Done, Waits: null }));
     }
 
+    [Fact]
+    [Long]
+    public void Rows_are_gathered_from_more_ranges_than_one_step_can_ask()
+    {
+        _story.Create(ByRow);
+        var far = ScenarioHost.RegionOf(_story.Host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId)) == Europe ? West : Europe;
+        Ok(_story.Put("999", "1", far));
+        var partition = Record.Partitions.First(one => one.Region == far).Id;
+        var range = _story.Host.NodeOf(new(1)).System.RangesByStart.Values.Single(one => one.PartitionId == partition).Id.Value;
+        for (var key = 998; key > 998 - 150; key--)
+        {
+            Ok(_story.Host.Ask(7, store => store.SplitRangeAsync(range, ScenarioHost.Key($"{key}"), Patient, default)));
+        }
+
+        var operation = Ok(_story.Begin(new TableLocality.Regional()));
+        _story.Host.RunFor(60_000);
+
+        Assert.Equal(OperationState.Done, _story.EndOf(operation).State);
+        Assert.Equal(["999 1 us-east1"], Rows(_story.Scan(All)));
+    }
+
     private void RunWatched(Func<bool> isOver) => _story.Host.RunUntil(isOver, 60_000, "the change did not end");
 }

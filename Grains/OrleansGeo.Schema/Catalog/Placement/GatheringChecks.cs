@@ -59,9 +59,12 @@ internal sealed class GatheringChecks(GatewayServices core)
             $"rows of {leaving.Spec.Name} are in {partition.Region}, and must not leave the super region {group.Name}: choose a home in "
             + "that super region, or first give the rows another region, or delete them", Field);
 
-    /// <summary>Reads the first rows or entries of a span strongly. There are none only if the span is empty at the timestamp.</summary>
+    /// <summary>
+    /// Reads the first rows or entries of a span strongly. There are none only if the span is empty at the timestamp. With a timeout, each
+    /// page renews the deadline of the request, so any number of empty ranges can be passed.
+    /// </summary>
     public async Task<(ImmutableArray<FoundValue> Rows, HlcTimestamp ReadAt, GeoError? Error)> ReadFirstAsync(
-        RequestState scope, KeySpan span, int rowsMax)
+        RequestState scope, KeySpan span, int rowsMax, TimeSpan? pageTimeout = null)
     {
         var readAt = HlcTimestamp.Zero;
         for (KeySpan? rest = span; rest is { IsEmpty: false } todo;)
@@ -70,6 +73,11 @@ internal sealed class GatheringChecks(GatewayServices core)
             if (end.Outcome is not RangeOutcome.Scanned scanned)
             {
                 return ([], readAt, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            }
+
+            if (pageTimeout is { } renewed)
+            {
+                scope.SetRemaining(renewed);
             }
 
             (rest, readAt) = (scanned.Resume, HlcTimestamp.Later(readAt, scanned.ReadAt));

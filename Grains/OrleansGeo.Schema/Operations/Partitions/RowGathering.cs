@@ -14,8 +14,11 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
 {
     private const int RowsPerStep = 200;
     private const int ParallelMoves = 20;
-    private static readonly TimeSpan s_moveTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
     private readonly GatheringChecks _checks = new(core);
+
+    // Where the last step of each table began, so that the next need not pass all the rows that have moved. The last step reads everything.
+    private readonly Dictionary<long, Key> _resumes = [];
 
     /// <summary>Executes the next step. The ranges of the table must reject requests that use an older record.</summary>
     public async Task<GatheringStep> StepAsync(RequestState scope, TableInfo table, DatabaseSpec database)
@@ -38,24 +41,51 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
         }
 
         scope.AddTable(table);
-        var emptyAt = HlcTimestamp.Zero;
-        foreach (var partition in table.Partitions.Where(partition => partition != target))
+        if (_resumes.Remove(table.Id, out var resume) && await MoveFirstAsync(scope, table, database, resume) is { Step: { } continued })
         {
-            var span = TableKeys.Span(partition.Id, TableKeys.PrimaryIndex);
-            var (rows, readAt, error) = await _checks.ReadFirstAsync(scope, span, RowsPerStep);
-            if (error is not null || !rows.IsEmpty)
-            {
-                return error is not null ? new(Obstacle: error.Detail)
-                    : GatheringChecks.CheckRowsOf(table, partition, database) is { } bound ? new(Failure: bound.Detail)
-                    : await MoveAsync(table, rows, target.Region);
-            }
+            return continued;
+        }
 
-            emptyAt = HlcTimestamp.Later(emptyAt, readAt);
+        var (step, emptyAt) = await MoveFirstAsync(scope, table, database, Key.Min);
+        if (step is { } unfinished)
+        {
+            return unfinished;
         }
 
         // The next record gets a version above this node's clock, and so does every row that is written by it.
         return !core.Host.TryObserve(emptyAt) ? new(Obstacle: $"the clock of a leaseholder is too far ahead, at {emptyAt}")
             : new(PartitionMerge.Next(table, database, core.View.Version >= ClusterVersion.TaggedFields ? core.Host.Clock : null));
+    }
+
+    // Moves the first rows from a key on. Without a step there are none, at the timestamp that is returned.
+    private async Task<(GatheringStep? Step, HlcTimestamp EmptyAt)> MoveFirstAsync(
+        RequestState scope, TableInfo table, DatabaseSpec database, Key from)
+    {
+        var (target, emptyAt) = (table.GatherPartition(), HlcTimestamp.Zero);
+        foreach (var partition in table.Partitions.Where(partition => partition != target).OrderBy(static partition => partition.Id))
+        {
+            var span = TableKeys.Span(partition.Id, TableKeys.PrimaryIndex).Intersect(new(from, Key.Max));
+            var (rows, readAt, error) = await _checks.ReadFirstAsync(scope, span, RowsPerStep, s_timeout);
+            if (error is not null)
+            {
+                return (new(Obstacle: error.Detail), emptyAt);
+            }
+
+            if (!rows.IsEmpty)
+            {
+                if (GatheringChecks.CheckRowsOf(table, partition, database) is { } bound)
+                {
+                    return (new(Failure: bound.Detail), emptyAt);
+                }
+
+                _resumes[table.Id] = rows[0].Key;
+                return (await MoveAsync(table, rows, target.Region), emptyAt);
+            }
+
+            emptyAt = HlcTimestamp.Later(emptyAt, readAt);
+        }
+
+        return (null, emptyAt);
     }
 
     private bool IsInPlace(TablePartition partition, DatabaseSpec database)
@@ -73,7 +103,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
         {
             var moves = await Task.WhenAll(some.Select(row => store.WriteRowAsync(
                 new(table.Database, table.Spec.Name), new(WriteKind.Merge, RowMapper.KeyOf(row.Key), [region], Precondition.None),
-                new(s_moveTimeout) { SkipsTriggers = true }, CancellationToken.None)));
+                new(s_timeout) { SkipsTriggers = true }, CancellationToken.None)));
 
             // A row that was deleted need not move. One that cannot be moved now is read again by the next step.
             GeoError[] errors =
