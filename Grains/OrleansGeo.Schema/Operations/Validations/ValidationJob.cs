@@ -1,3 +1,4 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Schema.Jobs;
 using OrleansGeo.Sql;
 
@@ -14,6 +15,9 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
 {
     /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
     public const string BugSkipsFence = "columns.checks-without-fence";
+
+    // A new leader begins without this, which only costs another attempt.
+    private readonly HashSet<string> _begunAgain = new(StringComparer.Ordinal);
 
     public string Kind => kind;
 
@@ -42,7 +46,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         Array.ForEach(tables, scope.AddTable);
         if (progress.At != HlcTimestamp.Zero && progress.At >= constraint.ReadableFrom)
         {
-            return await TestAsync(scope, job, progress, table, constraint);
+            return await TestAsync(scope, operation.Id, job, progress, table, constraint);
         }
 
         if (await MustWaitAsync(scope, progress, constraint) || await ChooseTimestampAsync(scope, tables) is not { } at)
@@ -52,7 +56,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
 
         progress = progress with { At = HlcTimestamp.Later(at, constraint.ReadableFrom), Next = null };
         job = job with { Data = progress.Encode(), Waits = "checking the rows" };
-        return await TestAsync(scope, job, progress, table, constraint) ?? new(job);
+        return await TestAsync(scope, operation.Id, job, progress, table, constraint) ?? new(job);
     }
 
     private async Task<bool> MustWaitAsync(RequestState scope, ValidationState progress, NewConstraint constraint)
@@ -85,7 +89,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
     }
 
     private async Task<JobStep?> TestAsync(
-        RequestState scope, JobState job, ValidationState progress, TableRecord table, NewConstraint constraint)
+        RequestState scope, string id, JobState job, ValidationState progress, TableRecord table, NewConstraint constraint)
     {
         var (layout, throttle, pin) = (RowLayout.Of(table.Info), new JobThrottle(core), tests.Pin(progress.At));
         while (IndexSpans.Rows(table.Info, progress.Next).ToArray() is [var todo, ..])
@@ -96,9 +100,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
                 : (null, end);
             if (unread is not null || end.Outcome is not RangeOutcome.Scanned scanned)
             {
-                // After a long pause, the versions at the timestamp are gone. Then the check begins again.
-                return unread?.Outcome is not RangeOutcome.TooOld ? null
-                    : new(job with { Data = (progress with { At = HlcTimestamp.Zero, Next = null }).Encode(), Examined = 0 });
+                return unread?.Outcome is RangeOutcome.TooOld ? BeginAgain(id, job, progress, table, constraint) : null;
             }
 
             if (fault is not null)
@@ -125,6 +127,15 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         return constraint.TryAccept(out var next) is { } error
             ? Fail(job, progress, error.Facts?.GetValueOrDefault(SqlFacts.State), error.Detail, table, constraint)
             : End(job, table, next);
+    }
+
+    // The versions at the timestamp are gone. Once, a pause may be the cause. A check that needs so long would begin again forever.
+    private JobStep BeginAgain(string id, JobState job, ValidationState progress, TableRecord table, NewConstraint constraint)
+    {
+        const string TooLong = "checking the rows took longer than old versions of rows are kept; keep them for longer, and try again";
+        return _begunAgain.Add(id)
+            ? new(job with { Data = (progress with { At = HlcTimestamp.Zero, Next = null }).Encode(), Examined = 0 })
+            : Fail(job, progress, SqlStates.SnapshotTooOld, TooLong, table, constraint);
     }
 
     private async Task<bool> RewriteAsync(RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows)
