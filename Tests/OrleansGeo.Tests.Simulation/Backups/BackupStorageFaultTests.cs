@@ -122,6 +122,27 @@ public sealed class BackupStorageFaultTests
         _story.Host.RunUntil(() => _story.Schedule().Failure is null && _story.List().Length == 1, 15_000, "the failure stays");
     }
 
+    [Fact]
+    public void A_schedule_deletes_old_backups_although_their_listing_is_slow()
+    {
+        var first = _story.RunOnce(s_schedule);
+        _story.Main.ExtraDelayMs = static path => path.Length == 0 ? 25_000 : 0;
+        _story.Host.RunUntil(() => FilesOf(first).Length == 0, 300_000, "the old backup stays: ", () => $"{_story.Schedule()}");
+    }
+
+    [Fact]
+    public void A_schedule_writes_a_full_backup_if_its_base_is_not_checked_in_time()
+    {
+        var schedule = s_schedule with { Keep = 5, FullEvery = 5 };
+        var first = _story.RunOnce(schedule);
+        _story.Host.RunFor(3_000);
+
+        // The listing of all backups reads the folder once; the plan reads it again.
+        var reads = 0;
+        _story.Main.ExtraDelayMs = path => path == first && reads++ % 2 == 1 ? 25_000 : 0;
+        _story.RunOnce(schedule, first);
+    }
+
     private static BackupStatistics Measure(BackupStory story)
     {
         var node = story.Host.NodeOf(story.Runner);

@@ -13,6 +13,9 @@ internal sealed class BackupScheduler(
 
     // A slow listing must leave time to begin a full backup.
     private static readonly TimeSpan s_baseTimeout = TimeSpan.FromSeconds(10);
+
+    // A location can have many thousands of backups. Other schedules wait meanwhile.
+    private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     public Task StartStep() => core.View.BackupSchedules.IsEmpty ? Task.CompletedTask : RunAsync();
@@ -73,10 +76,14 @@ internal sealed class BackupScheduler(
             var all = schedule.FullEvery > 1 ? (await catalog.FindAsync(scope.Fork(s_baseTimeout), schedule.Location, null)).Backups : [];
             var last = ScheduleRetention.OwnOf(core.View, record, all).FirstOrDefault(static stored => stored.Damage is null)?.Header;
             var based = last?.Needs.Length + 1 < schedule.FullEvery ? last!.Name : null;
-            var planned = await requests.PlannerOf(scope, spec with { Base = based }, schedule.Name)(id, nextId);
-            return planned.Error is { } refused && based is not null && !BackupSteps.IsTemporary(refused)
-                ? await requests.PlannerOf(scope, spec, schedule.Name)(id, nextId)
-                : planned;
+            if (based is not null
+                && await requests.PlannerOf(scope.Fork(scope.Remaining / 2), spec with { Base = based }, schedule.Name)(id, nextId)
+                    is { Error: null } incremental)
+            {
+                return incremental;
+            }
+
+            return await requests.PlannerOf(scope, spec, schedule.Name)(id, nextId);
         });
         var following = ScheduleRecord.NextAfter(schedule.Cron, HlcTimestamp.Later(core.Host.WallTime, record.Info.Next))
             ?? HlcTimestamp.Max;
@@ -94,7 +101,9 @@ internal sealed class BackupScheduler(
         var (schedule, id, failure) = (record.Info.Schedule, OperationRecords.NewId(core, string.Empty, null), (string?)null);
         var (plan, error) = await begins.PlanAsync(scope, id, async (_, _) =>
         {
+            scope.SetRemaining(s_listingTimeout);
             var (all, unread) = await catalog.FindAsync(scope, schedule.Location, null);
+            scope.SetRemaining(s_stepTimeout);
             (var expired, failure) = ScheduleRetention.Expired(core.View, record, all);
             var job = BackupDeletion.Begin(schedule.Location, expired, $"delete the old backups of the schedule {schedule.Name}", failure);
             return (expired.Length == 0 ? null : new(schedule.Source.Database, job), unread);
