@@ -242,7 +242,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
         else if (options.Region is { } region && !HasNodesIn(region))
         {
-            error = new(GeoErrorKind.Invalid, "unknown-region", $"no node is in the region {DatumText.Quote(region)}", "Geo-Region");
+            error = _host.System.IsEmpty
+                ? GatewayServices.Deadline("this node has just joined and does not know the regions yet; nothing was done")
+                : new(GeoErrorKind.Invalid, "unknown-region", $"no node is in the region {DatumText.Quote(region)}", "Geo-Region");
         }
 
         var caller = options.Trace ?? NodeTraces.Ambient;

@@ -19,7 +19,9 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
     {
         if ((scan.PageToken is null ? new Progress(0, null, null) : Open(scan.PageToken)) is not { } begun)
         {
-            return scope.Fail<RowCount>(new(GeoErrorKind.Invalid, "bad-page", "the page token is not that of a count", "page"));
+            return scope.Fail<RowCount>(TokenKeys.IsBoundKeyUnknown(core.View)
+                ? TokenKeys.NotKnownYet
+                : new(GeoErrorKind.Invalid, "bad-page", "the page token is not that of a count", "page"));
         }
 
         // Every index contains the key. So an index that also has the columns of the conditions is counted without reading the rows.

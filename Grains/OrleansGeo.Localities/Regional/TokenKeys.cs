@@ -21,7 +21,7 @@ internal static class TokenKeys
 
     /// <summary>True if bound tokens may exist that this node cannot check. A node that has just joined has no system data.</summary>
     public static bool IsBoundKeyUnknown(SystemView view) =>
-        view.InstanceId is null && (view.Version >= ClusterVersion.TaggedFields || view.Applied == SystemView.Empty.Applied);
+        view.InstanceId is null && (view.Version >= ClusterVersion.TaggedFields || view.IsEmpty);
 
     /// <summary>Returns the key of new tokens.</summary>
     public static ReadOnlySpan<byte> Current(IGatewayHost host) => AreBound(host.System) ? Bound(host) : host.TokenSecret.Span;

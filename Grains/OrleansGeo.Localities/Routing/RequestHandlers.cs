@@ -31,6 +31,13 @@ internal sealed class RequestHandlers
         where T : class =>
         Add(name, (RequestState scope, TRequest request) => Task.FromResult(scope.Ok(answer(request))));
 
+    /// <summary>Does the same for a list of system data. A node that has just joined waits until it has them.</summary>
+    public void AddListing<TRequest, T>(string name, GatewayServices core, Func<TRequest, Listing<T>> list)
+        where TRequest : StoreRequest<Listing<T>> =>
+        Add(name, async (RequestState scope, TRequest request) => core.View.IsEmpty && await core.RefreshSystemAsync(scope) is { } late
+            ? scope.Fail<Listing<T>>(late)
+            : scope.Ok(list(request)));
+
     /// <summary>Returns the handler of a request.</summary>
     public RequestHandler<T> Of<T>(StoreRequest<T> request)
         where T : class => (RequestHandler<T>)_handlers[request.GetType()];

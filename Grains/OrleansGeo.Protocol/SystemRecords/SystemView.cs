@@ -83,6 +83,9 @@ internal sealed record SystemView(
     /// </summary>
     public string? InstanceId { get; init; }
 
+    /// <summary>True on a node that has just joined, and has no system data yet.</summary>
+    public bool IsEmpty => Applied == Empty.Applied;
+
     /// <summary>True while a node is being decommissioned.</summary>
     public bool IsLeaving(NodeId node) => NodeLifecycles.GetValueOrDefault(node)?.Action == NodeLifecycleAction.Leave;
 

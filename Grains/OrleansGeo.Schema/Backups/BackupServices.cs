@@ -37,7 +37,7 @@ internal sealed class BackupServices
 
     public BackupStatistics Measure() => BackupHealth.Of(_core.View, _core.Host.WallTime);
 
-    private static void Add(RequestHandlers handlers, BackupRequests requests, ScheduleRequests schedules, OperationQueries operations)
+    private void Add(RequestHandlers handlers, BackupRequests requests, ScheduleRequests schedules, OperationQueries operations)
     {
         handlers.Add("back-up", (RequestState scope, BackUp request) =>
             operations.AnswerAsync(scope, requests.BackUpAsync(scope, request.Spec)));
@@ -51,7 +51,7 @@ internal sealed class BackupServices
         handlers.Add("copy-table", (RequestState scope, CopyTable request) =>
             operations.AnswerAsync(scope, requests.CopyAsync(scope, request.Table, request.Name, request.At)));
         handlers.Add("set-backup-schedule", (RequestState scope, SetBackupSchedule request) => schedules.SetAsync(scope, request.Schedule));
-        handlers.AddLocal("list-backup-schedules", (ListBackupSchedules _) => schedules.List());
+        handlers.AddListing("list-backup-schedules", _core, (ListBackupSchedules _) => schedules.List());
         handlers.Add("drop-backup-schedule", (RequestState scope, DropBackupSchedule request) =>
             schedules.DropAsync(scope, request.Schedule));
     }

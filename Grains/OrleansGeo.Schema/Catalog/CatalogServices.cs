@@ -38,12 +38,11 @@ internal sealed class CatalogServices
 
     private void AddQueries(RequestHandlers handlers)
     {
-        handlers.AddLocal("list-databases", (ListDatabases _) =>
+        handlers.AddListing("list-databases", _core, (ListDatabases _) =>
             new Listing<DatabaseInfo>([.. _core.View.Databases.Values.Select(Changes.Info)]));
         handlers.Add("get-database", async (RequestState scope, GetDatabase request) =>
             Describe(scope, await Reader.DatabaseAsync(scope, request.Database), Changes.Info));
-        handlers.Add("list-tables", async (RequestState scope, ListTables request) =>
-            Describe(scope, await Reader.DatabaseAsync(scope, request.Database), _ => TablesOf(request.Database)));
+        handlers.Add("list-tables", (RequestState scope, ListTables request) => ListTablesAsync(scope, request.Database));
         handlers.Add("get-table", (RequestState scope, GetTable request) => GetTableAsync(scope, request.Table, request.Bound));
         handlers.Add("get-table", (RequestState scope, GetTableHistory request) => GetTableAsync(scope, request.Table, request.Bound));
         handlers.Add("get-expiry", async (RequestState scope, GetExpiry request) =>
@@ -78,7 +77,7 @@ internal sealed class CatalogServices
             drops.DropAsync(scope, request.Database, request.Force ? DropScope.Any : DropScope.Idle));
         handlers.Add("get-database-usage", (RequestState scope, GetDatabaseUsage request) =>
             Task.FromResult(scope.Ok(new DatabaseUsage(_core.DatabaseUse.IsInUseHere(scope, request.DatabaseId)))));
-        handlers.AddLocal("list-dropped-databases", (ListDroppedDatabases _) => databases.List());
+        handlers.AddListing("list-dropped-databases", _core, (ListDroppedDatabases _) => databases.List());
         handlers.Add("undrop-database", (RequestState scope, UndropDatabase request) =>
             databases.UndropAsync(scope, request.Database, request.Name));
         handlers.Add("purge-database", (RequestState scope, PurgeDatabase request) => databases.PurgeAsync(scope, request.Database));
@@ -100,6 +99,17 @@ internal sealed class CatalogServices
     private async Task<GeoResult<TableInfo>> GetTableAsync(RequestState scope, TableRef table, ReadBound bound) =>
         Describe(scope, await Reader.TableToDescribeAsync(scope, table, bound), static record => record.Info);
 
-    private Listing<TableInfo> TablesOf(string database) =>
-        new([.. _core.View.ListedTablesOf(database).Select(static table => table.Info)]);
+    private async Task<GeoResult<Listing<TableInfo>>> ListTablesAsync(RequestState scope, string database)
+    {
+        // A view that lacks the database lacks its tables too.
+        var error = (await Reader.DatabaseAsync(scope, database)).Error;
+        if (error is null && !_core.View.Databases.ContainsKey(database))
+        {
+            error = await _core.RefreshSystemAsync(scope);
+        }
+
+        return error is not null
+            ? scope.Fail<Listing<TableInfo>>(error)
+            : scope.Ok(new Listing<TableInfo>([.. _core.View.ListedTablesOf(database).Select(static table => table.Info)]));
+    }
 }

@@ -34,6 +34,48 @@ public sealed class TokenTests
         Ok(host.Read(joined.Node.Value, Table, "a", options: options));
     }
 
+    [Theory]
+    [InlineData("databases")]
+    [InlineData("region")]
+    [InlineData("count")]
+    public void A_node_that_has_just_joined_does_not_answer_from_its_empty_catalog(string request)
+    {
+        var host = _story.Host;
+        var node = Ok(host.Ask(1, _ => host.Cluster.Cluster.JoinAsync(
+            new(1), new("sim", "new", East, "z", null, [.. new byte[16]]), Patient))).Node.Value;
+        switch (request)
+        {
+            case "databases":
+                Assert.Contains(Ok(host.Ask(node, store => store.ListDatabasesAsync(Patient, default))).Items, IsShop);
+                break;
+            case "region":
+                Assert.Equal("deadline-exceeded", host.Read(node, Table, "a", options: Patient with { Region = West }).Error?.Code);
+                break;
+            default:
+                var count = All with { PageToken = "of another node" };
+                var counted = host.Ask(node, store => store.CountRowsAsync(Table, count, ReadBound.Strong, Patient, default));
+                Assert.Equal(TokenKeys.NotKnownYet, counted.Error);
+                break;
+        }
+
+        static bool IsShop(DatabaseInfo database) => database.Spec.Name == Table.Database;
+    }
+
+    [Fact]
+    public void A_node_that_does_not_know_a_database_yet_lists_its_tables()
+    {
+        var (host, behind) = (_story.Host, new NodeId(9));
+        host.Cluster.Net.Delays = message =>
+            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 20_000_000 : 0;
+        var hurried = new RequestOptions(TimeSpan.FromSeconds(2));
+        TableSpec table = new("t", [new("k", DatumType.String)], ["k"], new TableLocality.Regional());
+        host.Ask(1, store => store.CreateDatabaseAsync(new("late", East, [East]), hurried, default));
+        host.Ask(1, store => store.CreateTableAsync("late", table, hurried, default));
+        Assert.False(host.NodeOf(behind).System.Databases.ContainsKey("late"));
+
+        Assert.Single(Ok(host.Ask(behind.Value, store => store.ListTablesAsync("late", Patient, default))).Items);
+    }
+
     [Fact]
     public void Tokens_of_another_installation_are_refused_and_those_of_older_builds_continue()
     {
