@@ -43,7 +43,7 @@ internal sealed class BackupScheduler(
             { Deletion: { } id } when core.View.Operations.GetValueOrDefault(id) is var deletion and not { HasEnded: false } =>
                 (record with { Deletion = null, DeletionFailure = FailureOf(deletion, "the deletion") }, null),
             { Operation: { } id } => (Ended(record, core.View.Operations.GetValueOrDefault(id)), null),
-            { MustPrune: true, Deletion: null } => await PruneAsync(scope, record),
+            { MustPrune: true, Deletion: null } => await PruneAsync(core.Host.NewRequest(s_listingTimeout), record),
             _ when record.Info.Next <= core.Host.WallTime => await BeginAsync(scope, record),
             _ => (record, null),
         };
@@ -101,9 +101,7 @@ internal sealed class BackupScheduler(
         var (schedule, id, failure) = (record.Info.Schedule, OperationRecords.NewId(core, string.Empty, null), (string?)null);
         var (plan, error) = await begins.PlanAsync(scope, id, async (_, _) =>
         {
-            scope.SetRemaining(s_listingTimeout);
             var (all, unread) = await catalog.FindAsync(scope, schedule.Location, null);
-            scope.SetRemaining(s_stepTimeout);
             (var expired, failure) = ScheduleRetention.Expired(core.View, record, all);
             var job = BackupDeletion.Begin(schedule.Location, expired, $"delete the old backups of the schedule {schedule.Name}", failure);
             return (expired.Length == 0 ? null : new(schedule.Source.Database, job), unread);

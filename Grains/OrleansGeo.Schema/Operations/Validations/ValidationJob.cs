@@ -16,8 +16,8 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
     /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
     public const string BugSkipsFence = "columns.checks-without-fence";
 
-    // A new leader begins without this, which only costs another attempt.
-    private readonly HashSet<string> _begunAgain = new(StringComparer.Ordinal);
+    // The first timestamp that each operation has lost. A new leader begins without this, which only costs another attempt.
+    private readonly Dictionary<string, HlcTimestamp> _lost = new(StringComparer.Ordinal);
 
     public string Kind => kind;
 
@@ -133,7 +133,12 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
     private JobStep BeginAgain(string id, JobState job, ValidationState progress, TableRecord table, NewConstraint constraint)
     {
         const string TooLong = "checking the rows took longer than old versions of rows are kept; keep them for longer, and try again";
-        return _begunAgain.Add(id)
+        foreach (var ended in _lost.Keys.Where(one => core.View.Operations.GetValueOrDefault(one) is not { HasEnded: false }))
+        {
+            _lost.Remove(ended);
+        }
+
+        return _lost.TryAdd(id, progress.At) || _lost[id] == progress.At
             ? new(job with { Data = (progress with { At = HlcTimestamp.Zero, Next = null }).Encode(), Examined = 0 })
             : Fail(job, progress, SqlStates.SnapshotTooOld, TooLong, table, constraint);
     }
