@@ -70,6 +70,15 @@ internal sealed class CatalogReader(GatewayServices core)
     public ValueTask<(DatabaseRecord? Database, GeoError? Error)> DatabaseAsync(RequestState scope, string name) =>
         core.View.Databases.TryGetValue(name, out var known) ? new((known, null)) : AskForDatabaseAsync(scope, name);
 
+    /// <summary>Does the same for a request that takes the tables of the database from the view. The view then has the database.</summary>
+    public async ValueTask<(DatabaseRecord? Database, GeoError? Error)> DatabaseInViewAsync(RequestState scope, string name)
+    {
+        var found = await DatabaseAsync(scope, name);
+        return found.Database is not null && !core.View.Databases.ContainsKey(name) && await core.RefreshSystemAsync(scope) is { } late
+            ? (null, late)
+            : found;
+    }
+
     /// <summary>Reads keys of the system range strongly.</summary>
     public async Task<(RangeOutcome.Found? Found, GeoError? Error)> ReadAsync(RequestState scope, params Key[] keys)
     {

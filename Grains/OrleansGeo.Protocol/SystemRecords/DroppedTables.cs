@@ -35,6 +35,9 @@ internal static class DroppedTables
         FormerNames = [],
     };
 
+    /// <summary>Does the same for a table whose ranges are not closed yet. Until then, nodes may use it by a former name too.</summary>
+    public static TableInfo KeptWithFormerNames(TableInfo table) => Kept(table) with { FormerNames = table.FormerNames };
+
     /// <summary>Returns the writes that replace the record of a table, if it is unchanged, by that of a dropped one.</summary>
     public static KeyWrite[] Drop(TableRecord table, TableInfo dropped) =>
     [
@@ -46,7 +49,7 @@ internal static class DroppedTables
     public static IEnumerable<KeyWrite> Discard(IEnumerable<TableRecord> tables) => tables.SelectMany(static one => Drop(one, one.Info));
 
     /// <summary>Returns a table without the properties that only a dropped one has.</summary>
-    public static TableInfo WithoutDrop(TableInfo table) => table with { DroppedAt = null, RemovedForeignKeys = [] };
+    public static TableInfo WithoutDrop(TableInfo table) => table with { DroppedAt = null, RemovedForeignKeys = [], FormerNames = [] };
 
     /// <summary>Returns the record of a dropped table whose ranges are to be removed.</summary>
     public static TableInfo Purged(TableInfo table) => table with { Spec = table.Spec with { Name = PlainName(table.Spec.Name) } };

@@ -69,7 +69,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             core, scope, prefixes, static _ => new RangeOperation.Get([], null),
             (_, first) => unread ??= first.Outcome is RangeOutcome.Found ? null : first.Error ?? CatalogReader.Unexpected(first.Outcome));
         return (error ?? unread) is not { } late
-            ? await fences.AnswerNamedAsync(scope, scope.Ok(await ForeignKeyValidations.AwaitAsync(core, scope, table)))
+            ? scope.Ok(await ForeignKeyValidations.AwaitAsync(core, scope, table))
             : scope.Fail<TableInfo>(
                 CatalogCommit.Unconfirmed($"the table was created, but some of its ranges have no leaseholder yet: {late.Detail}"));
     }
@@ -130,7 +130,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             }
 
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
-            var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.Kept(table);
+            var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.KeptWithFormerNames(table);
             if (scope.Options.RemovedForeignKeys is [_, ..] keys)
             {
                 var (isUpgraded, late) = await DatabaseDrops.IsUpgradedAsync(core, scope);

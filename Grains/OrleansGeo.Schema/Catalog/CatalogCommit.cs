@@ -53,6 +53,7 @@ internal sealed class CatalogCommit(GatewayServices core)
     private readonly IdempotencyTable _idempotency = new(core.Host.Time);
     private readonly CatalogReader _reader = new(core);
     private readonly DraftGate _drafts = new(core);
+    private readonly FormerTables _formers = new(core);
 
     // The attempts of a statement with a draft outlast their requests, so several may run on this node.
     public Task<CatalogEnd> RunAsync(RequestState scope, CatalogRequest request, Func<Task<(CatalogPlan? Plan, GeoError? Error)>> decide) =>
@@ -149,6 +150,11 @@ internal sealed class CatalogCommit(GatewayServices core)
             if (isForced && plan is not null && _drafts.Abandonment(request.Database) is { } abandon)
             {
                 await WriteOnceAsync(scope.Fork(), abandon);
+            }
+
+            if (plan is not null && await _formers.CloseForAsync(scope, plan.Writes) is { } open)
+            {
+                return (null, open);
             }
 
             var (hasWaited, blocked) = await _drafts.WaitAsync(scope, request.Database, plan, error);

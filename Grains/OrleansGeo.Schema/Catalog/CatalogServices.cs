@@ -41,8 +41,9 @@ internal sealed class CatalogServices
         handlers.AddListing("list-databases", _core, (ListDatabases _) =>
             new Listing<DatabaseInfo>([.. _core.View.Databases.Values.Select(Changes.Info)]));
         handlers.Add("get-database", async (RequestState scope, GetDatabase request) =>
-            Describe(scope, await Reader.DatabaseAsync(scope, request.Database), Changes.Info));
-        handlers.Add("list-tables", (RequestState scope, ListTables request) => ListTablesAsync(scope, request.Database));
+            Describe(scope, await Reader.DatabaseInViewAsync(scope, request.Database), Changes.Info));
+        handlers.Add("list-tables", async (RequestState scope, ListTables request) =>
+            Describe(scope, await Reader.DatabaseInViewAsync(scope, request.Database), _ => TablesOf(request.Database)));
         handlers.Add("get-table", (RequestState scope, GetTable request) => GetTableAsync(scope, request.Table, request.Bound));
         handlers.Add("get-table", (RequestState scope, GetTableHistory request) => GetTableAsync(scope, request.Table, request.Bound));
         handlers.Add("get-expiry", async (RequestState scope, GetExpiry request) =>
@@ -99,17 +100,6 @@ internal sealed class CatalogServices
     private async Task<GeoResult<TableInfo>> GetTableAsync(RequestState scope, TableRef table, ReadBound bound) =>
         Describe(scope, await Reader.TableToDescribeAsync(scope, table, bound), static record => record.Info);
 
-    private async Task<GeoResult<Listing<TableInfo>>> ListTablesAsync(RequestState scope, string database)
-    {
-        // A view that lacks the database lacks its tables too.
-        var error = (await Reader.DatabaseAsync(scope, database)).Error;
-        if (error is null && !_core.View.Databases.ContainsKey(database))
-        {
-            error = await _core.RefreshSystemAsync(scope);
-        }
-
-        return error is not null
-            ? scope.Fail<Listing<TableInfo>>(error)
-            : scope.Ok(new Listing<TableInfo>([.. _core.View.ListedTablesOf(database).Select(static table => table.Info)]));
-    }
+    private Listing<TableInfo> TablesOf(string database) =>
+        new([.. _core.View.ListedTablesOf(database).Select(static table => table.Info)]);
 }

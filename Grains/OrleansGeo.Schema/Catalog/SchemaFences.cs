@@ -9,15 +9,6 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: a change is answered while ranges still accept the earlier definition of the table.</summary>
     public const string BugAnswersEarly = "columns.answers-early";
 
-    /// <summary>Test builds only: a name is given again while the ranges of its dropped table still accept writes.</summary>
-    public const string BugReusesName = "dropping.reuses-name-early";
-
-    /// <summary>Test builds only: the same for the tables of a dropped database.</summary>
-    public const string BugReusesDatabaseName = "dropping.reuses-database-name-early";
-
-    /// <summary>Test builds only: the tables of a purged database are removed while their ranges still accept writes.</summary>
-    public const string BugForgetsPurged = "dropping.forgets-purged-database";
-
     /// <summary>Test builds only: a change outside a draft waits for no open transaction.</summary>
     public const string BugSparesNone = "schema.fence-aborts-users";
 
@@ -49,45 +40,6 @@ internal sealed class SchemaFences(GatewayServices core)
             ? scope.Ok(table)
             : scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
                 $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}"));
-    }
-
-    /// <summary>
-    /// Passes on the answer to a change that gave a table its name, as soon as the ranges of dropped tables of that name reject requests.
-    /// Until then, a node that has missed both changes would acknowledge writes that go to a dropped table.
-    /// </summary>
-    public async Task<GeoResult<TableInfo>> AnswerNamedAsync(RequestState scope, GeoResult<TableInfo> answer)
-    {
-        if (!answer.IsOk)
-        {
-            return answer;
-        }
-
-        return await CloseFormerAsync(scope, answer.Value.Database, new HashSet<string> { answer.Value.Spec.Name }) is { } late
-            ? scope.Fail<TableInfo>(late)
-            : scope.Ok(answer.Value);
-    }
-
-    /// <summary>
-    /// Returns null when the ranges of all dropped tables that had some names reject requests, also in dropped or purged databases of the
-    /// same name.
-    /// </summary>
-    public async Task<GeoError?> CloseFormerAsync(RequestState scope, string database, IReadOnlySet<string> names)
-    {
-        var view = core.View;
-        foreach (var dropped in view.Dropped.Values.Select(static record => record.Info).Where(table =>
-            DroppedTables.PlainName(table.Database) == database && names.Contains(DroppedTables.PlainName(table.Spec.Name))
-            && !PlantedBug.Is(table.Database == database ? BugReusesName : BugReusesDatabaseName)))
-        {
-            if (await CloseAsync(scope, dropped) is { } late)
-            {
-                var name = DroppedTables.PlainName(dropped.Spec.Name);
-                return CatalogCommit.Unconfirmed(
-                    $"the table has its name, but nodes that are cut off may still use a dropped {name}; decommission them if they "
-                    + $"will not come back: {late.Detail}");
-            }
-        }
-
-        return null;
     }
 
     /// <summary>Gives the ranges of some tables a short time to enforce their minimum versions. Background work does the rest.</summary>
@@ -156,35 +108,12 @@ internal sealed class SchemaFences(GatewayServices core)
         }
 
         var spans = table.Partitions.Where(one => !IsUnknown(one)).Select(static one => TableKeys.Span(one.Id));
-        return await FenceAsync(scope, table, spans, version, report);
+        return await FenceAsync(core, scope, table, spans, version, report);
     }
 
-    /// <summary>
-    /// Returns null when the ranges of a dropped table reject every version that it had in use, are gone, or have lost their majority with
-    /// decommissioned nodes.
-    /// </summary>
-    public async Task<GeoError?> CloseAsync(RequestState scope, TableInfo dropped)
-    {
-        var closed = DroppedTables.IsKeptName(dropped.Spec.Name) ? dropped : DroppedTables.Kept(dropped);
-        for (var round = 0; core.View.Dropped.ContainsKey(dropped.Id) && !AreRaised(closed); round++)
-        {
-            var ranges = core.View.RangesByStart.Values.Where(range => closed.HomeOf(range.PartitionId) is not null).ToLookup(IsGivenUp);
-            var error = await (ranges.Contains(true)
-                ? FenceAsync(scope, closed, ranges[false].Select(static range => range.Span), closed.MinSchemaVersion)
-                : RaiseAsync(scope, closed));
-            if (error is not { Kind: GeoErrorKind.DeadlineExceeded } || scope.IsOver)
-            {
-                return error?.Kind == GeoErrorKind.NotFound ? null : error;
-            }
-
-            await core.BackOffAsync(scope, round);
-        }
-
-        return null;
-    }
-
-    private async Task<GeoError?> FenceAsync(
-        RequestState scope, TableInfo table, IEnumerable<KeySpan> spans, int version, Action<int>? report = null)
+    /// <summary>Does the same for some spans of a table.</summary>
+    public static async Task<GeoError?> FenceAsync(
+        GatewayServices core, RequestState scope, TableInfo table, IEnumerable<KeySpan> spans, int version, Action<int>? report = null)
     {
         var isDone = true;
         var error = await SpansByRange.AskAsync(
@@ -200,8 +129,4 @@ internal sealed class SchemaFences(GatewayServices core)
 
     private bool IsUnknown(TablePartition partition) =>
         core.View.TableOf(partition.Id) is null && !core.Router.KnowsTableOf(core.View, TableKeys.Span(partition.Id).Start);
-
-    // An operator has stated that the majority of its voters will not come back.
-    private bool IsGivenUp(RangeDescriptor range) => range.Configuration.Voters is var voters && voters.Count(
-        voter => core.Host.IsLive(voter) || (core.View.Nodes.ContainsKey(voter) && !core.View.IsLeaving(voter))) <= voters.Length / 2;
 }

@@ -18,6 +18,8 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     public const string BugOmitsLateSession = "advisory.draft-omits-late-session";
 
     private readonly DraftHolds _holds = new(core, services, draft);
+    private readonly FormerTables _formers = new(core);
+    private readonly HashSet<long> _closed = [];
 
     /// <summary>
     /// Commits rows under a name, which is recorded beside a key. The reads must be valid up to a timestamp, unless it is null.
@@ -91,17 +93,22 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
     {
         var tables = PlantedBug.Is(BugPublishesOpenTables) ? result.Keys.Where(draft.IsNew) : result.Keys;
-        if (await _holds.MakeExclusiveAsync(scope, tables) is { } error)
-        {
-            return error;
-        }
+        return await _holds.MakeExclusiveAsync(scope, tables) ?? await CloseFormerAsync(scope, result);
+    }
 
+    // Each decision repeats this, because another table may have had one of the names in the meantime.
+    private async Task<GeoError?> CloseFormerAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
+    {
         var names = result.Values.Where(table => draft.HoldOf(table.Id)!.Before?.Spec.Name != table.Spec.Name)
             .Select(static table => table.Spec.Name).ToHashSet(StringComparer.Ordinal);
-        var part = scope.Fork();
-        part.ForgetTables();
-        return await services.Fences.CloseFormerAsync(part, draft.Record.Database, names) is null ? null
-            : DraftServices.Unfinished(part, "the ranges of a dropped table with the same name could not be closed");
+        TableInfo[] former = [.. _formers.Find(draft.Record.Database, names).Where(table => !_closed.Contains(table.Id))];
+        if (await _formers.CloseAsync(scope, former) is { } open)
+        {
+            return DraftServices.Unfinished(open, "the name could not be given");
+        }
+
+        _closed.UnionWith(former.Select(static table => table.Id));
+        return null;
     }
 
     private async Task<(HlcTimestamp At, GeoError? Error)> CommitWithRowsAsync(
@@ -153,7 +160,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     // Another announced draft may have taken names. Its publication then changes the database, so the writes for this view are refused.
     private async Task<GeoError?> FindConflictAsync(RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
     {
-        var conflict = PublicationOf(view, result).FindConflict(draft.Database.Spec);
+        var conflict = PublicationOf(view, result).FindConflict(draft.Database.Spec) ?? await CloseFormerAsync(scope, result);
         return conflict ?? (view.AnnouncedDraftIn(draft.Record.Database) is null ? null
             : await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database));
     }

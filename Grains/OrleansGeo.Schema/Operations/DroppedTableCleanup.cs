@@ -81,7 +81,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     }
 
     private async Task<bool> IsClosedAsync(RequestState scope, TableInfo table) =>
-        PlantedBug.Is(SchemaFences.BugForgetsPurged) || await fences.CloseAsync(scope, table) is null;
+        PlantedBug.Is(FormerTables.BugForgetsPurged) || await new FormerTables(core).CloseAsync(scope, [table]) is null;
 
     // The first answer proves that a range admits no new requests. Only the second covers the requests that it had admitted before.
     private async Task<bool> IsFinishedAsync(RequestState scope, TableInfo table) =>

@@ -185,7 +185,7 @@ public sealed class DroppedTableTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ShowsPlantedBug(SchemaFences.BugReusesName, "a write to the new table went to the dropped one", false)]
+    [ShowsPlantedBug(FormerTables.BugReusesName, "a write to the new table went to the dropped one", false)]
     public void A_name_is_given_again_only_when_no_node_can_write_to_its_dropped_table(bool isPurged)
     {
         var table = s_byRow with { Table = "west" };

@@ -83,7 +83,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         }
 
         return !state.Parts.IsEmpty ? await RunPassAsync(job, state, database.Spec, tables)
-            : state is { Sequences: null, SequencesOf: null } ? await PublishAsync(job, state, database, tables)
+            : state is { Sequences: null, SequencesOf: null } ? await PublishAsync(scope, job, state, database, tables)
             : await RestoreSequencesAsync(scope, job, state, [.. tables.Select(static table => table.Info)]);
     }
 
@@ -158,12 +158,19 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         return BackupSteps.After(job, state with { Parts = [.. parts] }, results);
     }
 
-    private async Task<JobStep> PublishAsync(JobState job, RestoreState state, DatabaseRecord database, TableRecord[] tables)
+    private async Task<JobStep> PublishAsync(
+        RequestState scope, JobState job, RestoreState state, DatabaseRecord database, TableRecord[] tables)
     {
         if (state.Tables.FirstOrDefault(name => core.View.FindTable(new(database.Spec.Name, name)) is not null) is { } taken)
         {
             var waits = $"another table was named {taken} in the meantime: drop or rename it, or cancel this operation";
             return new(job with { Waits = waits }) { IsWaiting = true };
+        }
+
+        var formers = new FormerTables(core);
+        if (await formers.CloseAsync(scope, formers.Find(database.Spec.Name, state.Tables.ToHashSet())) is { } open)
+        {
+            return new(job with { Waits = open.Detail }) { IsWaiting = true };
         }
 
         // The draft may have committed with one of these names.

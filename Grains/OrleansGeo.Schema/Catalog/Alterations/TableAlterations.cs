@@ -21,8 +21,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         var anchor = SystemKeys.Table(name.Database, newName);
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));
-        var answer = await fences.AnswerAsync(scope, end);
-        return alteration is TableAlteration.Rename ? await fences.AnswerNamedAsync(scope, answer) : answer;
+        return await fences.AnswerAsync(scope, end);
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableAlteration alteration)
@@ -35,6 +34,12 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
 
         var altered = table.Info;
         error = TableEdits.TryAlter(alteration, core.View.Version, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
+        if (error is null && alteration is TableAlteration.DropFormerName)
+        {
+            // Another table can take the name at once. So it stays reserved if the ranges could not be told.
+            (_, error) = await fences.HighestAsync(scope, table.Info);
+        }
+
         var released = TableNames.Release(core.View, table.Info, table.Info.FormerNames.Except(altered.FormerNames));
         return error is null ? (new([IndexRequests.Write(table, altered), .. released]), null) : (null, error);
     }

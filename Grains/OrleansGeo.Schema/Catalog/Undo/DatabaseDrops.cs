@@ -126,8 +126,7 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
     private static IEnumerable<KeyWrite> Keep(SystemView view, TableRecord record, string database)
     {
         var table = record.Info;
-        var dropped = UnfinishedTables.IsUnlisted(table.Spec.Name) ? table
-            : DroppedTables.Kept(table) with { FormerNames = table.FormerNames };
+        var dropped = UnfinishedTables.IsUnlisted(table.Spec.Name) ? table : DroppedTables.KeptWithFormerNames(table);
         return [.. DroppedTables.Drop(record, dropped with { Database = database }), .. TableNames.Release(view, table, table.FormerNames)];
     }
 }

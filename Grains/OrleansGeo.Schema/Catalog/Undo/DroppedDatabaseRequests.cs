@@ -28,9 +28,7 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
         var database = changes.Info(SystemRecords.DecodeDatabase(end.Record, end.Version));
         TableInfo[] tables = [.. core.View.Tables.Values.Select(static table => table.Info).Where(table => table.Database == target)];
         await fences.TryRaiseAsync(scope, tables);
-        return await fences.CloseFormerAsync(scope, target, database.Tables.ToHashSet()) is { } late
-            ? scope.Fail<DatabaseInfo>(late)
-            : scope.Ok(database);
+        return scope.Ok(database);
     }
 
     public async Task<GeoResult<DatabaseInfo>> PurgeAsync(RequestState scope, string dropped)
@@ -89,6 +87,14 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
             return (null, new(
                 GeoErrorKind.AlreadyExists, "database-exists",
                 $"the database {target} exists already: drop it, or bring {kept.Spec.Name} back under another name", "name"));
+        }
+
+        // Under another name, its tables no longer show that nodes may still use them by the former one.
+        var renamed = view.Dropped.Values.Select(static table => table.Info)
+            .Where(table => table.Database == kept.Spec.Name && target != DroppedTables.PlainName(kept.Spec.Name));
+        if (await new FormerTables(core).CloseAsync(scope, renamed) is { } open)
+        {
+            return (null, open);
         }
 
         var record = SystemRecords.Encode(kept.Id, kept.Spec with { Name = target });

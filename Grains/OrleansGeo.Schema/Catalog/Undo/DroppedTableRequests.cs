@@ -9,7 +9,7 @@ internal sealed class DroppedTableRequests(
 {
     public async Task<GeoResult<Listing<DroppedTable>>> ListAsync(RequestState scope, string database)
     {
-        var (record, error) = await catalog.DatabaseAsync(scope, database);
+        var (record, error) = await catalog.DatabaseInViewAsync(scope, database);
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
             .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
                 DroppedTables.PlainName(table.Info.Spec.Name), table.Info, DroppedTables.DroppedAt(table),
@@ -28,7 +28,7 @@ internal sealed class DroppedTableRequests(
         var body = RequestIds.Hash($"undrop table {RequestIds.Names(dropped.Database, dropped.Table, target.Table)}");
         var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), scope.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
-        var table = await fences.AnswerNamedAsync(scope, await fences.AnswerAsync(scope, end));
+        var table = await fences.AnswerAsync(scope, end);
         return table.IsOk ? await ReportAsync(scope, table.Value, end.Version) : scope.Fail<UndroppedTable>(table.Error);
     }
 
