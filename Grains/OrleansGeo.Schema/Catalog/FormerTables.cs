@@ -33,7 +33,8 @@ internal sealed class FormerTables(GatewayServices core)
             var (key, known) = (SystemKeys.Database(tables.Key), core.View.Databases.GetValueOrDefault(tables.Key));
             var isBehind = writes.Any(write => write.Key == key && write.Precondition.IfMatch is [var read] && read != known?.Version);
             var error = isBehind ? await core.RefreshSystemAsync(scope) : null;
-            if ((error ??= await CloseAsync(scope, Find(tables.Key, tables.SelectMany(NamesOf).ToHashSet()))) is not null)
+            var (names, returning) = (tables.SelectMany(NamesOf).ToHashSet(), tables.Select(static table => table.Id).ToHashSet());
+            if ((error ??= await CloseAsync(scope, Find(tables.Key, names, returning))) is not null)
             {
                 return error;
             }
@@ -42,13 +43,16 @@ internal sealed class FormerTables(GatewayServices core)
         return null;
     }
 
-    /// <summary>Returns the dropped tables that had some names, also in dropped or purged databases of the same name.</summary>
-    public IEnumerable<TableInfo> Find(string database, IReadOnlySet<string> names)
+    /// <summary>
+    /// Returns the dropped tables that had some names, also in dropped or purged databases of the same name. Those that an undo brings back
+    /// are left out.
+    /// </summary>
+    public IEnumerable<TableInfo> Find(string database, IReadOnlySet<string> names, IReadOnlySet<long>? returning = null)
     {
         TableInfo[] all =
         [
             .. core.View.Dropped.Values.Select(static record => record.Info).Where(table =>
-                DroppedTables.PlainName(table.Database) == database
+                DroppedTables.PlainName(table.Database) == database && returning?.Contains(table.Id) != true
                 && !PlantedBug.Is(table.Database == database ? BugReusesName : BugReusesDatabaseName)),
         ];
 

@@ -81,6 +81,15 @@ public sealed class ReusedNameTests
     }
 
     [Fact]
+    public void A_database_comes_back_under_its_own_name_while_the_region_is_cut_off()
+    {
+        Host.Cluster.Network.Partition(WanSide.Regions("us-west1"), CutDirection.Both);
+        Ok(Host.Ask(1, store => store.DropDatabaseWithTablesAsync("d", true, SqlHost.Patient, default)));
+        Ok(Host.Ask(1, store => store.UndropDatabaseAsync("d", null, SqlHost.Patient, default)));
+        Ok(Host.Write(1, s_other, "a", "1"));
+    }
+
+    [Fact]
     public void Nodes_that_are_decommissioned_are_not_waited_for()
     {
         Host.Crash(ScenarioHost.NodesOf("us-west1"));

@@ -12,7 +12,7 @@ internal sealed class DroppedTableRequests(
         var (record, error) = await catalog.DatabaseInViewAsync(scope, database);
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
             .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
-                DroppedTables.PlainName(table.Info.Spec.Name), table.Info, DroppedTables.DroppedAt(table),
+                DroppedTables.PlainName(table.Info.Spec.Name), table.Info with { FormerNames = [] }, DroppedTables.DroppedAt(table),
                 TableHistory.KeptUntil(core.View, table, core.Host.VersionRetentionMs))),
         ]));
     }
