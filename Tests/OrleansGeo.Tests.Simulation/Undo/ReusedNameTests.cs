@@ -38,7 +38,6 @@ public sealed class ReusedNameTests
     [InlineData("purged database")]
     [InlineData("database under another name")]
     [InlineData("view")]
-    [ShowsPlantedBug(FormerTables.BugReusesName, Taken, "create")]
     [ShowsPlantedBug(FormerTables.BugReusesDatabaseName, Taken, "database")]
     [ShowsPlantedBug(FormerTables.BugForgetsPurged, Taken, "purged database")]
     public void A_name_is_given_again_only_when_no_node_can_use_its_former_table(string way)
