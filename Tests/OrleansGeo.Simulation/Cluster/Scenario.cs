@@ -179,7 +179,10 @@ internal sealed class Scenario
     /// <summary>Large writes and sequences beside the features that disturb ranges and nodes.</summary>
     public static Scenario Loads { get; } = OfTables(
         "loads", "tables are imported, loaded and truncated, while ranges and nodes change", SwarmFeatures.DrawLoads,
-        [.. new AtomicImports().Events, .. new NewTableLoads().Events, .. new LargeTruncations().Events, .. new NamedSequences().Events]);
+        [
+            .. new AtomicImports().Events, .. new NewTableLoads().Events, .. new LargeTruncations().Events, .. new NamedSequences().Events,
+            .. new SortedFiles().Events,
+        ]);
 
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =

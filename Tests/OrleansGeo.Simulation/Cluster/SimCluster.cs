@@ -78,6 +78,9 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     /// <summary>The number of pairs that nodes have written with <see cref="WriteBatch.PutInBulk"/>.</summary>
     public long BulkPuts { get; private set; }
 
+    /// <summary>Returns the mirror for a store that a node has just opened, or null.</summary>
+    public Func<NodeId, IStorageEngine, RocksDbMirror?>? MirrorOf { get; set; }
+
     /// <summary>The sum of all jumps of wall clocks so far, in either direction.</summary>
     public long ClockJumpsMs { get; private set; }
 
@@ -174,10 +177,13 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     public TimeProvider TimeOf(NodeId node) => _machines[node].Process!.Time;
 
     /// <inheritdoc />
-    public IStorageEngine OpenStorage(NodeId node) =>
-        new ObservedStorage(
-            _disks[node].Open(_machines[node].Process!.Time), (key, value) => Writing(Cluster.Nodes[node], key, value),
-            (key, end) => Residency.CheckDeleted(Cluster.Nodes[node], key, end), pairs => BulkPuts += pairs);
+    public IStorageEngine OpenStorage(NodeId node)
+    {
+        var store = _disks[node].Open(_machines[node].Process!.Time);
+        return new ObservedStorage(
+            store, (key, value) => Writing(Cluster.Nodes[node], key, value),
+            (key, end) => Residency.CheckDeleted(Cluster.Nodes[node], key, end), pairs => BulkPuts += pairs, MirrorOf?.Invoke(node, store));
+    }
 
     /// <inheritdoc />
     public void CrashStorage(NodeId node) => _disks[node].Crash(_prng);

@@ -121,6 +121,11 @@ internal sealed class SimRun : ISimulation, ITransactionSite
         }
         finally
         {
+            foreach (var feature in Options.Features)
+            {
+                feature.End();
+            }
+
             World.Count("operations", History.Operations.Count + Transactions.Transactions.Count);
             World.Count(Served, _clients.Sum(client => client.Served) + _transactors.Sum(client => client.Committed));
             World.Count(ServedByReadReplicas, Cluster.Cluster.Nodes.Values.Sum(node => node.Node?.Counters.ResponderReads ?? 0));

@@ -78,6 +78,11 @@ internal abstract class SwarmFeature
     /// <summary>Runs alone, when the cluster has settled and the history of the clients was found correct.</summary>
     public virtual Task CheckAsync() => Task.CompletedTask;
 
+    /// <summary>Frees what the feature has outside the simulation, also after a failure.</summary>
+    public virtual void End()
+    {
+    }
+
     internal void Attach(SimRun run)
     {
         Run = run;

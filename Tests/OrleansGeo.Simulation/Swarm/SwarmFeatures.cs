@@ -24,7 +24,7 @@ internal static class SwarmFeatures
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new CrossedWaits(), new DatabaseSettings(),
         new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
-        new LateUpgrade(), new Settling(),
+        new SortedFiles(), new LateUpgrade(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>
@@ -45,7 +45,7 @@ internal static class SwarmFeatures
     /// <summary>The options of a seed whose features load, replace and number rows, beside those that disturb ranges and nodes.</summary>
     public static SimRunOptions DrawLoads(ulong seed) => Draw(seed, static feature => feature switch
     {
-        AtomicImports or NewTableLoads or LargeTruncations or NamedSequences => 0.6,
+        AtomicImports or NewTableLoads or LargeTruncations or NamedSequences or SortedFiles => 0.6,
         LargeRows or LongOutages or Witnesses => 0.25,
         ShortRetention or RangeChanges or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DeadNodes
             or JoiningNodes or DividedTransactions or HeavyRows or LostCleanups or LateUpgrade or Settling => feature.Chance,

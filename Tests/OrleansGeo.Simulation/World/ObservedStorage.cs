@@ -7,9 +7,10 @@ namespace OrleansGeo.Simulation;
 /// <param name="observe">Gets the key and the value of every pair.</param>
 /// <param name="observeDelete">Gets every deleted key, or the bounds of a deleted span.</param>
 /// <param name="observeBulk">Gets the number of bulk puts, if a batch has any.</param>
+/// <param name="mirror">Gets every batch after it was written, or null.</param>
 internal sealed class ObservedStorage(
     IStorageEngine inner, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observe,
-    Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observeDelete, Action<int> observeBulk) : IStorageEngine
+    Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observeDelete, Action<int> observeBulk, RocksDbMirror? mirror = null) : IStorageEngine
 {
     public Exception? Failure => inner.Failure;
 
@@ -35,7 +36,10 @@ internal sealed class ObservedStorage(
         }
 
         inner.Write(batch);
+        mirror?.Write(batch);
     }
+
+    public void StoreIdleLoads() => mirror?.StoreIdleLoads();
 
     public bool TryGet(ReadOnlySpan<byte> key, out byte[] value) => inner.TryGet(key, out value);
 

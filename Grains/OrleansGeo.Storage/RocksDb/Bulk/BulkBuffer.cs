@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Storage.RocksDb;
 
@@ -12,6 +13,9 @@ namespace OrleansGeo.Storage.RocksDb;
 internal sealed class BulkBuffer(
     BulkLimits limits, Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, bool> mayBeYoung, Action<long, int> countYoung)
 {
+    /// <summary>Test builds only: a buffered pair stays although a later write has replaced or deleted it.</summary>
+    public const string BugKeepsReplaced = "bulk.keeps-replaced-pairs";
+
     // In the order of their keys. They do not overlap.
     private readonly List<BulkPiece> _pieces = [];
     private readonly SortedList<long, BulkLoad> _loads = [];
@@ -91,7 +95,7 @@ internal sealed class BulkBuffer(
 
     private void RemoveWritten(ReadOnlySpan<byte> operations)
     {
-        for (var each = new WriteBatch.Enumerator(operations); !IsEmpty && each.MoveNext();)
+        for (var each = new WriteBatch.Enumerator(operations); !IsEmpty && !PlantedBug.Is(BugKeepsReplaced) && each.MoveNext();)
         {
             var operation = each.Current;
             if (operation.Kind == WriteKind.DeleteRange)
