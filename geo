@@ -6,7 +6,7 @@
 set -euo pipefail
 
 readonly EXIT_FAILED=1 EXIT_USAGE=2 EXIT_MISSING=3
-readonly SDK_PAGE=https://dotnet.microsoft.com/download/dotnet/10.0
+readonly SDK_PAGE=https://dotnet.microsoft.com/download/dotnet/11.0
 root="$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)"
 readonly root
 caller_dir="$PWD"
@@ -136,12 +136,12 @@ need_sdk() {
   local version
   find_dotnet
   if ! command -v dotnet >/dev/null 2>&1; then
-    die $EXIT_MISSING "the .NET 10 SDK is missing; install it from $SDK_PAGE and try again."
+    die $EXIT_MISSING "the .NET 11 SDK is missing; install it from $SDK_PAGE and try again."
   fi
   if ! version="$(cd "$root" && dotnet --version 2>/dev/null)"; then
-    die $EXIT_MISSING "no installed .NET SDK is $(sdk_wanted) or a later 10.0; install one from $SDK_PAGE and try again."
+    die $EXIT_MISSING "no installed .NET SDK is $(sdk_wanted) or a later 11.0; install one from $SDK_PAGE and try again."
   fi
-  [[ $version == 10.* ]] || die $EXIT_MISSING "the .NET SDK found is $version; OrleansGeo needs $(sdk_wanted) or a later 10.0."
+  [[ $version == 11.* ]] || die $EXIT_MISSING "the .NET SDK found is $version; OrleansGeo needs $(sdk_wanted) or a later 11.0."
   sdk_folder="$(dotnet --list-sdks | sed -n "s/^$version \[\(.*\)\]$/\1/p")/$version"
 }
 
@@ -271,7 +271,7 @@ show_progress() {
   done
 }
 
-dll_of() { printf '%s/%s/bin/%s/net10.0/%s.dll\n' "$root" "$(dirname "$1")" "$2" "$(basename "$1" .csproj)"; }
+dll_of() { printf '%s/%s/bin/%s/net11.0/%s.dll\n' "$root" "$(dirname "$1")" "$2" "$(basename "$1" .csproj)"; }
 
 # Replaces this script with the program, so that the program receives signals and sets the exit code.
 exec_program() {

@@ -31,7 +31,7 @@ public static class GeoApi
         services.AddRouting();
         services.AddProblemDetails();
         services.AddMetrics();
-        services.AddRequestDecompression(static options => options.DecompressionProviders.Add("zstd", new ZstdDecompression()));
+        services.AddRequestDecompression(static options => options.DecompressionProviders["zstd"] = new ZstdDecompression());
         services.AddGeoOpenApi();
         services.TryAddSingleton<MetricsCollector>();
         services.TryAddSingleton(static provider => new MetricsPageSource(() => provider.GetRequiredService<MetricsCollector>().Render()));

@@ -49,7 +49,7 @@ internal static class DevCommand
             }
             catch (NodeRefusedException refused)
             {
-                await Console.Error.WriteLineAsync(ExitCodes.LinesOf(refused));
+                await Console.Error.WriteLineAsync(ExitCodes.LinesOf(refused), CancellationToken.None);
                 return ExitCodes.Usage;
             }
 

@@ -30,7 +30,7 @@ internal static class PeerBench
                     versions.Add($"{system.Key.System} {servers.Version}");
                     foreach (var one in system.Where(_ => !options.Loads.IsEmpty))
                     {
-                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {one}");
+                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {one}", cancellation);
                         var job = new ClientJob(
                             one.Word, servers.AddressesOf(one), servers.Processes, options.Loads, options.Bench, servers.ClientCertificate)
                         {
@@ -52,7 +52,7 @@ internal static class PeerBench
                 {
                     foreach (var one in system.Where(one => isChosen && ImportBench.RunsOn(one)))
                     {
-                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {what} {one.System}");
+                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {what} {one.System}", cancellation);
                         await measure(one);
                     }
                 }

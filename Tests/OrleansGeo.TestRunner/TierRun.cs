@@ -19,7 +19,7 @@ internal static class TierRun
         journal?.Delete();
         if (all.Count == 0)
         {
-            await Console.Error.WriteLineAsync($"no test class of this tier has '{selection.Name}' in its name.");
+            await Console.Error.WriteLineAsync($"no test class of this tier has '{selection.Name}' in its name.", CancellationToken.None);
             return ExitCode.Usage;
         }
 

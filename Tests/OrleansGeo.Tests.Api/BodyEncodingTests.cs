@@ -2,8 +2,6 @@ using System.IO.Compression;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Access.Callers;
-using ZstdSharp;
-using ZstdSharp.Unsafe;
 
 namespace OrleansGeo.Tests.Api;
 
@@ -74,14 +72,20 @@ public sealed class BodyEncodingTests : IAsyncLifetime
     public async Task Zstd_body_must_not_need_a_window_above_8_MiB()
     {
         using var output = new MemoryStream();
-        using (var compressor = new CompressionStream(output, leaveOpen: true))
+        using (var compressor = new ZstandardStream(output, new ZstandardCompressionOptions { WindowLog2 = 24 }, leaveOpen: true))
         {
-            compressor.SetParameter(ZSTD_cParameter.ZSTD_c_windowLog, 24);
             compressor.Write("{}"u8);
             compressor.Flush();
         }
 
         (await _api.SendAsync("PUT", Oslo, output.ToArray(), ("Content-Encoding", "zstd"))).IsProblem(400, "bad-encoding", "body");
+    }
+
+    [Fact]
+    public async Task Zstd_body_with_a_damaged_second_frame_is_rejected()
+    {
+        byte[] body = [.. Compress("zstd", "{}"), 0, .. Compress("zstd", " ")[1..]];
+        (await _api.SendAsync("PUT", Oslo, body, ("Content-Encoding", "zstd"))).IsProblem(400, "bad-encoding", "body");
     }
 
     [Fact]
@@ -100,7 +104,7 @@ public sealed class BodyEncodingTests : IAsyncLifetime
         {
             "GZIP" => new GZipStream(output, CompressionLevel.Fastest, leaveOpen: true),
             "BR" => new BrotliStream(output, CompressionLevel.Fastest, leaveOpen: true),
-            "ZSTD" => new CompressionStream(output, leaveOpen: true),
+            "ZSTD" => new ZstandardStream(output, CompressionLevel.Fastest, leaveOpen: true),
             "DEFLATE" => new ZLibStream(output, CompressionLevel.Fastest, leaveOpen: true),
             _ => null,
         })

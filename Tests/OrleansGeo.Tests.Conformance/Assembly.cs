@@ -1,2 +1,2 @@
 // These tests mostly wait for the disk.
-[assembly: CollectionBehavior(MaxParallelThreads = 6)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 6)]

@@ -12,9 +12,6 @@ internal static class Program
             return await StorageChild.RunAsync(mode, folder);
         }
 
-        return args.Contains("--server")
-            ? await Xunit.MicrosoftTestingPlatform.TestPlatformTestFramework.RunAsync(
-                args, SelfRegisteredExtensions.AddSelfRegisteredExtensions)
-            : await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(args);
+        return await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(args);
     }
 }

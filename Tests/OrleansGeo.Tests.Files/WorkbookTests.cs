@@ -103,8 +103,8 @@ public sealed class WorkbookTests
             + string.Concat(sheets.Select(static (sheet, at) => $"<sheet name=\"{sheet.Name}\" sheetId=\"{at + 1}\" r:id=\"s{at}\"/>"))
             + "</sheets></workbook>"),
         ("xl/_rels/workbook.xml.rels", "<Relationships xmlns=\"http://schemas.openxmlformats.org/package/2006/relationships\">"
-            + string.Concat(sheets.Select(static (_, at) => $"<Relationship Id=\"s{at}\" Target=\"worksheets/s{at}.xml\"/>"))
-            + "</Relationships>"),
+            + string.Concat(sheets.Select(static (_, at) => Relation($"s{at}", "worksheet", $"worksheets/s{at}.xml")))
+            + Relation("styles", "styles", "styles.xml") + "</Relationships>"),
         ("xl/styles.xml", $"<styleSheet xmlns=\"{Main}\"><numFmts>"
             + $"<numFmt numFmtId=\"164\" formatCode=\"{SecurityElement.Escape(format)}\"/></numFmts><cellXfs>"
             + string.Concat(new[] { 0, 14, 22, 164 }.Select(static id => $"<xf numFmtId=\"{id}\" applyNumberFormat=\"1\"/>"))
@@ -112,6 +112,9 @@ public sealed class WorkbookTests
         .. sheets.Select(static (sheet, at) => ($"xl/worksheets/s{at}.xml", $"<worksheet xmlns=\"{Main}\"><sheetData>"
             + string.Concat(sheet.Rows.Select(static (cells, row) => $"<row r=\"{row + 1}\">{cells}</row>")) + "</sheetData></worksheet>")),
     ]);
+
+    private static string Relation(string id, string type, string target) =>
+        $"<Relationship Id=\"{id}\" Type=\"{Relations}/{type}\" Target=\"{target}\"/>";
 
     private static byte[] Zip((string Path, string Text)[] parts)
     {

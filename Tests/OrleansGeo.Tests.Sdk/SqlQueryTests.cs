@@ -127,6 +127,9 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
     }
 
     [Fact]
+    public Task End_of_a_day_does_not_become_its_start() => AssertUnfitAsync<TimeOnly>($"SELECT time '24:00'", "before 24:00:00");
+
+    [Fact]
     public async Task Hole_inside_quotes_or_a_comment_is_refused()
     {
         FormattableString[] texts = [$"SELECT '%{1}%'", $"SELECT {1} -- {2}", $"SELECT * FROM t{1}", $"SELECT {1:N2}"];

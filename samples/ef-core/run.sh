@@ -12,7 +12,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../on-demo.sh"
 
 if [[ ! $program ]]; then
   build_sample
-  program="$samples/ef-core/bin/Release/net10.0/OrleansGeo.Samples.EfCore.dll"
+  program="$samples/ef-core/bin/Release/net11.0/OrleansGeo.Samples.EfCore.dll"
 fi
 need_demo "$demo" --sql-port "$sql"
 dotnet exec "$program" "$sql" <&0 &

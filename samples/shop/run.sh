@@ -13,7 +13,7 @@ pids=()
 
 if [[ ! $program ]]; then
   build_sample
-  program="$samples/shop/bin/Release/net10.0/OrleansGeo.Samples.Shop.dll"
+  program="$samples/shop/bin/Release/net11.0/OrleansGeo.Samples.Shop.dll"
 fi
 need_demo "$demo"
 for i in "${!REGIONS[@]}"; do

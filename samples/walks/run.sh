@@ -39,7 +39,7 @@ kill_silos() { kill -KILL "${silos[@]}" 2>/dev/null || true; wait "${silos[@]}" 
 
 if [[ ! $program ]]; then
   build_sample
-  program="$samples/walks/bin/Release/net10.0/OrleansGeo.Samples.Walks.dll"
+  program="$samples/walks/bin/Release/net11.0/OrleansGeo.Samples.Walks.dll"
 fi
 need_demo "$demo"
 answers "$demo/v1/databases/walks" || curl --noproxy '*' -s -S -f -o /dev/null "http://127.0.0.1:$demo/v1/databases" \

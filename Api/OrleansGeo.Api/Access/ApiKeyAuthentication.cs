@@ -127,9 +127,9 @@ internal sealed class ApiKeyAuthentication(
 /// <summary>Checks whether the caller has the right that the endpoint needs.</summary>
 internal sealed class EndpointRightHandler : AuthorizationHandler<EndpointRight>
 {
-    /// <summary>Returns whether the endpoint declares the right that it needs.</summary>
-    public static bool IsDeclared(AuthorizationHandlerContext context) =>
-        context.Resource is HttpContext http && EndpointRights.IsDeclared(http);
+    /// <summary>Returns true for a request that routing rejects by itself. A guarded endpoint has a policy of its own.</summary>
+    public static bool HasNoRoute(AuthorizationHandlerContext context) =>
+        context.Resource is HttpContext http && http.GetEndpoint() is not RouteEndpoint;
 
     protected override Task HandleRequirementAsync(AuthorizationHandlerContext context, EndpointRight requirement)
     {

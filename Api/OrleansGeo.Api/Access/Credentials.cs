@@ -28,7 +28,7 @@ internal sealed class Credentials(Reloaded<ApiKeyRing>? keys = null, TokenClaims
         services.AddAuthentication()
             .AddScheme<AuthenticationSchemeOptions, ApiKeyAuthentication>(ApiKeyAuthentication.SchemeName, static _ => { });
         services.AddAuthorization(static options =>
-            options.FallbackPolicy = new AuthorizationPolicyBuilder().RequireAssertion(EndpointRightHandler.IsDeclared).Build());
+            options.FallbackPolicy = new AuthorizationPolicyBuilder().RequireAssertion(EndpointRightHandler.HasNoRoute).Build());
         services.AddSingleton<IAuthorizationHandler, EndpointRightHandler>();
 
         // By default the framework logs each rejected request, so an unauthorized caller could fill the logs. Metrics count these requests

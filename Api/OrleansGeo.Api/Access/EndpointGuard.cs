@@ -36,7 +36,8 @@ internal sealed class EndpointGuard(CallerUsage usage, NodeMemory memory, HostNa
             && HasKeys(endpoint.ApplicationServices.GetRequiredService<IServiceProviderIsService>()) ? right : null;
         if (needed is not null)
         {
-            endpoint.Metadata.Add(new AuthorizationPolicy([needed], [ApiKeyAuthentication.SchemeName]));
+            var rights = endpoint.Metadata.OfType<EndpointRight>().ToArray();
+            endpoint.Metadata.Add(new AuthorizationPolicy(rights, [ApiKeyAuthentication.SchemeName]));
         }
 
         // As in the framework, a host that allows anonymous callers for the endpoint opens it to everyone.

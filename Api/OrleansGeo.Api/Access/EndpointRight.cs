@@ -23,7 +23,7 @@ public enum Right
 /// The right that an endpoint needs. It is metadata of the endpoint, so that the access check, the OpenAPI description and a test for
 /// endpoints without a right all use the same value.
 /// </summary>
-public sealed class EndpointRight : IAuthorizationRequirement, IAuthorizationRequirementData
+public sealed class EndpointRight : IAuthorizationRequirement
 {
     private EndpointRight(Right? right, bool isOfDatabase)
     {
@@ -74,8 +74,6 @@ public sealed class EndpointRight : IAuthorizationRequirement, IAuthorizationReq
         RightLevel.Write => Write,
         _ => needed.Database is null ? AdminAll : Admin,
     };
-
-    public IEnumerable<IAuthorizationRequirement> GetRequirements() => [this];
 
     /// <summary>Describes the right for users.</summary>
     public string Describe(string database) => Right switch

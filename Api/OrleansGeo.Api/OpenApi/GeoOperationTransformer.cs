@@ -95,6 +95,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         AddDescription(operation, context);
         AddKey(operation, path);
         DescribeJsonFile(operation, context.Document!);
+        DescribeEvents(operation);
         if (shape is not null)
         {
             DefineHeaders(context.Document!);
@@ -136,8 +137,19 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
     {
         if (operation.Responses?.GetValueOrDefault("200")?.Content is { } formats && formats.ContainsKey("text/csv"))
         {
-            formats["application/json"].Schema =
-                new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchemaReference(nameof(JsonObject), document) };
+            var rows = new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchemaReference(nameof(JsonObject), document) };
+            formats["application/json"] = new OpenApiMediaType { Schema = rows };
+        }
+    }
+
+    // The framework describes the items of a stream as OpenAPI 3.2 does. Generators for 3.1 read only the schema of the content.
+    private static void DescribeEvents(OpenApiOperation operation)
+    {
+        const string Events = "text/event-stream";
+        if (operation.Responses?.GetValueOrDefault("200")?.Content is { } formats
+            && formats.TryGetValue(Events, out var stream) && stream.ItemSchema is { } item)
+        {
+            formats[Events] = new OpenApiMediaType { Schema = item.AnyOf?[0] ?? item };
         }
     }
 

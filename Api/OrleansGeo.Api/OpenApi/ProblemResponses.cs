@@ -107,7 +107,7 @@ internal static class ProblemResponses
         document.AddComponent<IOpenApiResponse>(name, new OpenApiResponse
         {
             Description = description,
-            Content = new Dictionary<string, OpenApiMediaType> { [GeoProblem.ContentType] = Content(document) },
+            Content = new Dictionary<string, IOpenApiMediaType> { [GeoProblem.ContentType] = Content(document) },
             Headers = GeoOperationTransformer.HeadersOf(document),
         });
 

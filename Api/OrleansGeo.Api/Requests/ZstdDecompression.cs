@@ -4,7 +4,10 @@ using ZstdSharp.Unsafe;
 
 namespace OrleansGeo.Api.Requests;
 
-/// <summary>Decompresses bodies in the zstd format, which .NET 10 does not support.</summary>
+/// <summary>
+/// Decompresses bodies in the zstd format. The stream of .NET ends without an error at a damaged start of a later frame, so that an import
+/// would take a part of a file for the whole.
+/// </summary>
 internal sealed class ZstdDecompression : IDecompressionProvider
 {
     // The largest window that RFC 9659 allows in HTTP: 8 MiB. Each request keeps one window in memory.

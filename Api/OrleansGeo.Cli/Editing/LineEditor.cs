@@ -14,7 +14,7 @@ internal sealed class LineEditor(Keyboard keyboard, TextWriter screen)
     {
         var line = new EditedLine(history);
         var shown = (Before: "", After: "");
-        await screen.WriteAsync(prompt);
+        await screen.WriteAsync(prompt, cancellation);
         while (await keyboard.ReadAsync(cancellation) is { } key && (key != Keys.EndOfInput || line.Text.Length > 0))
         {
             if (key is Keys.Enter or Keys.Interrupt)
@@ -22,7 +22,7 @@ internal sealed class LineEditor(Keyboard keyboard, TextWriter screen)
                 // The terminal keeps the whole text, also if only a part of it was shown.
                 var whole = string.Join('\n', line.Text.Replace('\t', ' ').Split('\n').Select(PrintableText.Of));
                 var redrawn = shown == (whole, "") ? "" : $"\r{EraseRest}{prompt}{whole}";
-                await screen.WriteLineAsync(key == Keys.Interrupt ? $"{redrawn}^C" : redrawn);
+                await screen.WriteLineAsync(key == Keys.Interrupt ? $"{redrawn}^C" : redrawn, cancellation);
                 return new(line.Text, key == Keys.Interrupt);
             }
 
@@ -32,11 +32,11 @@ internal sealed class LineEditor(Keyboard keyboard, TextWriter screen)
             // Writing the beginning again places the cursor, whatever widths the terminal gives to the characters.
             await screen.WriteAsync(shown.After.Length == 0 && now == (shown.Before + key, "")
                 ? key.ToString()
-                : $"\r{prompt}{now.Before}{now.After}{EraseRest}\r{prompt}{now.Before}");
+                : $"\r{prompt}{now.Before}{now.After}{EraseRest}\r{prompt}{now.Before}", cancellation);
             shown = now;
         }
 
-        await screen.WriteLineAsync();
+        await screen.WriteLineAsync(cancellation);
         return null;
     }
 }

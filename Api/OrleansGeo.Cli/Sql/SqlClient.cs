@@ -48,7 +48,7 @@ internal sealed class SqlClient(CliSession session, string database, SqlSettings
         await (words switch
         {
             [@"\q"] => Task.CompletedTask,
-            [@"\?"] => session.Output.WriteLineAsync(Help),
+            [@"\?"] => session.Output.WriteLineAsync(Help, cancellation),
             [@"\l"] => ShowAsync("DATABASES"),
             [@"\dt" or @"\d"] => ShowAsync("TABLES"),
             [@"\d", var table] => ShowAsync($"CREATE TABLE {table}"),

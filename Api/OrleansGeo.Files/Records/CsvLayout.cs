@@ -204,6 +204,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         var escapes = file.IsSheet ? Escapes.Backslash : options.Escapes ?? (file.HasUtf8Mark ? Escapes.Apostrophe : Escapes.None);
         char? quote = file.IsSheet || !options.HasQuotes ? null
             : options.Quote ?? (escapes == Escapes.Backslash && delimiter == '\t' ? null : SingleQuotes().IsMatch(head) ? '\'' : '"');
+        quote = quote == delimiter ? null : quote;
         return new(head, new(delimiter, quote, escapes, options.Trims && delimiter != ' ', options) { IsSheet = file.IsSheet }, FirstLine);
     }
 

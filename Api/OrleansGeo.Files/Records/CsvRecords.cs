@@ -1,6 +1,5 @@
-using System.Globalization;
+using System.Text;
 using CsvHelper;
-using CsvHelper.Configuration;
 using OrleansGeo.Files.Text;
 
 namespace OrleansGeo.Files.Records;
@@ -11,6 +10,9 @@ internal static class CsvRecords
     /// <summary>The maximum length of a record. The largest row fits even if it has only quotes, which are doubled.</summary>
     public const int CharsMax = 8_500_000;
 
+    // The parser takes only a separator of ASCII. Any other delimiter changes places with this character on its way through the parser.
+    private const char UnitSeparator = '\u001F';
+
     /// <summary>Reads the records from a line on, up to the option <c>lastLine</c>. The log gets the lines that are left out.</summary>
     public static IEnumerable<FileRecord> Read(TextReader text, CsvDialect dialect, long firstLine, ReadLog log)
     {
@@ -19,17 +21,17 @@ internal static class CsvRecords
             // These lines are in the head of the file, so their length is bounded.
         }
 
-        using var limited = new LimitedReader(text) { Line = firstLine };
-        using var parser = new CsvParser(limited, Configure(dialect), leaveOpen: true);
+        using var limited = new LimitedReader(text, dialect) { Line = firstLine };
+        using var parser = CsvReader.Create(limited, Configure(dialect), leaveOpen: true);
         var comment = dialect.Options.Comment;
         while (limited.Line <= dialect.Options.LastLine && parser.Read())
         {
-            var (line, raw) = (limited.Line, parser.RawRecord);
+            var (line, raw) = (limited.Line, Decode(parser.RawRecord, dialect));
             var content = raw.AsSpan().TrimEnd("\r\n");
             limited.BeginRecord(line + TextFile.CountLineEnds(content) + 1);
             var hasSeveralLines = content.ContainsAny('\r', '\n');
             var isComment = comment is not null && raw.StartsWith(comment, StringComparison.Ordinal);
-            if (parser.Count > RecordSource.FieldsMax)
+            if (parser.FieldCount > RecordSource.FieldsMax)
             {
                 throw FileRefusedException.Unreadable(line, $"the line has more than {RecordSource.FieldsMax:N0} values");
             }
@@ -64,29 +66,47 @@ internal static class CsvRecords
 
     private static bool IsBlank(Cell cell) => cell.Kind == CellKind.Plain && string.IsNullOrWhiteSpace(cell.Text);
 
-    private static CsvConfiguration Configure(CsvDialect dialect) => new(CultureInfo.InvariantCulture)
+    private static CsvReaderOptions Configure(CsvDialect dialect) => new()
     {
-        Delimiter = $"{dialect.Delimiter}",
-        Mode = dialect.Quote is null ? CsvMode.NoEscape : CsvMode.RFC4180,
+        Separator = char.IsAscii(dialect.Delimiter) ? dialect.Delimiter : UnitSeparator,
+        Mode = dialect.Quote is null ? CsvMode.NoEscape : CsvMode.Rfc4180,
         Quote = dialect.Quote ?? '"',
-        Escape = dialect.Quote ?? '"',
-        TrimOptions = dialect is { IsPadded: true, Quote: not null } ? TrimOptions.Trim : TrimOptions.None,
-        WhiteSpaceChars = dialect.Delimiter == ' ' ? [] : [' '],
-        IgnoreBlankLines = false,
-        BadDataFound = null,
+        TrimWhitespace = dialect is { IsPadded: true, Quote: not null },
+        WhitespaceCharacters = " ",
+        HasHeader = false,
+        SkipEmptyLines = false,
     };
+
+    private static string Decode(ReadOnlySpan<byte> parsed, CsvDialect dialect)
+    {
+        var text = Encoding.UTF8.GetString(parsed);
+        return char.IsAscii(dialect.Delimiter) ? text : string.Create(text.Length, (text, dialect.Delimiter), static (copy, given) =>
+        {
+            given.text.CopyTo(copy);
+            Exchange(copy, given.Delimiter);
+        });
+    }
+
+    private static void Exchange(Span<char> text, char delimiter)
+    {
+        for (var i = 0; i < text.Length; i++)
+        {
+            text[i] = text[i] == delimiter ? UnitSeparator : text[i] == UnitSeparator ? delimiter : text[i];
+        }
+    }
 
     // The parser repairs wrong quotes as a spreadsheet does, and does not say which values had quotes. So each value is compared with the
     // text of the record. Returns null if the text is not what these values would be written as.
-    private static Cell[]? ToCells(CsvParser parser, ReadOnlySpan<char> rest, CsvDialect dialect)
+    private static Cell[]? ToCells(CsvReader parser, ReadOnlySpan<char> rest, CsvDialect dialect)
     {
-        var cells = new Cell[parser.Count];
+        var cells = new Cell[parser.FieldCount];
         var (quote, doubled) = dialect.Quote == '\'' ? ("'", "''") : ("\"", "\"\"");
         for (var i = 0; i < cells.Length; i++)
         {
             rest = dialect.IsPadded ? rest.TrimStart(' ') : rest;
             var isQuoted = !rest.IsEmpty && rest[0] == dialect.Quote;
-            var value = dialect.IsPadded && !isQuoted ? parser[i].Trim(' ') : parser[i];
+            var parsed = Decode(parser.GetSpan(i), dialect);
+            var value = dialect.IsPadded && !isQuoted ? parsed.Trim(' ') : parsed;
             var written = isQuoted ? $"{quote}{value.Replace(quote, doubled, StringComparison.Ordinal)}{quote}" : value;
             if (!rest.StartsWith(written, StringComparison.Ordinal))
             {
@@ -107,7 +127,7 @@ internal static class CsvRecords
     }
 
     // The parser keeps a whole record in memory. This reader fails before a record becomes too long.
-    private sealed class LimitedReader(TextReader text) : TextReader
+    private sealed class LimitedReader(TextReader text, CsvDialect dialect) : TextReader
     {
         private const int ReadCharsMax = 16 * 1024;
         private int _count;
@@ -124,6 +144,11 @@ internal static class CsvRecords
             }
 
             var read = text.ReadBlock(buffer, index, Math.Min(count, ReadCharsMax));
+            if (!char.IsAscii(dialect.Delimiter))
+            {
+                Exchange(buffer.AsSpan(index, read), dialect.Delimiter);
+            }
+
             _count += read;
             return read;
         }

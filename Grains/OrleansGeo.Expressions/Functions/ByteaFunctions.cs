@@ -97,8 +97,7 @@ internal static class ByteaFunctions
     {
         "hex" => ByteaBehavior.ParseHex(text),
         "escape" => ByteaBehavior.ParseEscaped(text),
-        "base64" => new byte[text.Length] is var bytes && Convert.TryFromBase64String(text, bytes, out var count) ? bytes[..count]
-            : throw new SqlException(SqlStates.InvalidParameterValue, "invalid base64 data"),
+        "base64" => Base64Text.Decode(text) ?? throw new SqlException(SqlStates.InvalidParameterValue, "invalid base64 data"),
         _ => throw UnknownFormat(format),
     };
 

@@ -34,8 +34,7 @@ internal sealed class BytesType() : ColumnType(DatumType.Bytes)
             };
         }
 
-        var bytes = new byte[body.Length * 3 / 4];
-        if (!Convert.TryFromBase64Chars(padded, bytes, out _))
+        if (Base64Text.Decode(padded) is not { } bytes)
         {
             return false;
         }

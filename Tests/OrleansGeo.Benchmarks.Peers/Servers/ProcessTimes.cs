@@ -43,7 +43,8 @@ internal sealed class ProcessTimes(IReadOnlyCollection<int> processes)
             }
         }
 
-        await Console.Error.WriteLineAsync($"the servers are still busy after {RestWaitSecondsMax} s; the next figure may be too low");
+        await Console.Error.WriteLineAsync(
+            $"the servers are still busy after {RestWaitSecondsMax} s; the next figure may be too low", cancellation);
     }
 
     // The second field is the name in parentheses, which may contain spaces. A process may end at any time.

@@ -72,8 +72,8 @@ internal sealed class TpccOnDemo(TpccOptions options, int decks)
 
         await output.WriteLineAsync(
             $"| derived from TPC-C, {options.Warehouses} warehouses in {regions.Length} regions, {options.IsolationName} | from "
-            + "| committed | statements | round trips, median | average | p50 ms | retries each |");
-        await output.WriteLineAsync("|---|---|---:|---:|---:|---:|---:|---:|");
+            + "| committed | statements | round trips, median | average | p50 ms | retries each |", cancellation);
+        await output.WriteLineAsync("|---|---|---:|---:|---:|---:|---:|---:|", cancellation);
         WriteRows(output, "home", home);
         WriteRows(output, "afar", afar);
 

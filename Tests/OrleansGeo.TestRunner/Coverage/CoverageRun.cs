@@ -74,7 +74,7 @@ internal static class CoverageRun
         var results = new ProjectResults(Console.WriteLine);
         var assembly = Path.Combine(FolderOf(project), $"{project}.dll");
         var filters = s_leftOut.SelectMany(static name => new[] { "-method-", name });
-        var command = new TestCommand(assembly, [.. filters, "-parallel", "none"])
+        var command = new TestCommand(assembly, [.. filters, "-parallelMode", "none"])
         {
             Environment = ImmutableDictionary<string, string>.Empty.Add("GEO_COVERAGE_REPORT", ReportOf(project)),
         };

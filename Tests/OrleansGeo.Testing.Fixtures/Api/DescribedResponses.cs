@@ -55,7 +55,7 @@ public static class DescribedResponses
         private readonly JsonNode _root;
         private readonly Dictionary<string, JsonNode> _operations;
         private readonly Dictionary<JsonNode, JsonSchema> _schemas = [];
-        private readonly EvaluationOptions _options = new() { EvaluateAs = SpecVersion.Draft202012 };
+        private readonly BuildOptions _options = new() { Dialect = Dialect.Draft202012, SchemaRegistry = new() };
 
         public Description(JsonElement document)
         {
@@ -64,7 +64,7 @@ public static class DescribedResponses
             _operations = _root["paths"]!.AsObject().SelectMany(static path => path.Value!.AsObject())
                 .ToDictionary(static one => (string)one.Value!["operationId"]!, static one => one.Value!["responses"]!);
             var all = new JsonObject { ["$id"] = SchemasId, ["$defs"] = _root["components"]!["schemas"]!.DeepClone() };
-            _options.SchemaRegistry.Register(JsonSchema.FromText(all.ToJsonString()));
+            _options.SchemaRegistry.Register(JsonSchema.FromText(all.ToJsonString(), _options));
         }
 
         public bool Has(string operation) => _operations.ContainsKey(operation);
@@ -75,18 +75,18 @@ public static class DescribedResponses
         // Returns null if the body is valid.
         public string? Validate(JsonNode described, byte[] body)
         {
-            var instance = JsonNode.Parse(body, documentOptions: new() { MaxDepth = 256 });
+            var instance = JsonElement.Parse(body, new() { MaxDepth = 256 });
             lock (_gate)
             {
-                var schema = _schemas[described] = _schemas.GetValueOrDefault(described) ?? JsonSchema.FromText(described.ToJsonString());
-                if (schema.Evaluate(instance, _options).IsValid)
+                var schema = _schemas.GetValueOrDefault(described) ?? JsonSchema.FromText(described.ToJsonString(), _options);
+                _schemas[described] = schema;
+                if (schema.Evaluate(instance).IsValid)
                 {
                     return null;
                 }
 
-                var detailed = EvaluationOptions.From(_options);
-                detailed.OutputFormat = OutputFormat.List;
-                return string.Join("; ", schema.Evaluate(instance, detailed).Details.Where(static one => one.HasErrors)
+                var details = schema.Evaluate(instance, new() { OutputFormat = OutputFormat.List }).Details ?? [];
+                return string.Join("; ", details.Where(static one => one.Errors is { Count: > 0 })
                     .Select(static one => $"{one.InstanceLocation}: {string.Join(", ", one.Errors!.Values)}"));
             }
         }

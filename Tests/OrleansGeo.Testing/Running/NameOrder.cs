@@ -4,7 +4,7 @@ using Xunit.v3;
 namespace OrleansGeo.Testing;
 
 /// <summary>Runs tests in the order of their names. xunit's own order changes with every build, and with the folder of the clone.</summary>
-public sealed class NameOrder : ITestCaseOrderer, ITestCollectionOrderer
+public sealed class NameOrder : ITestCaseOrderer, ITestMethodOrderer, ITestClassOrderer, ITestCollectionOrderer
 {
     /// <summary>The collection for the longest class of a project. It starts first, so that it does not run alone at the end.</summary>
     public const string First = "first";
@@ -15,6 +15,12 @@ public sealed class NameOrder : ITestCaseOrderer, ITestCollectionOrderer
 
     public IReadOnlyCollection<TTestCase> OrderTestCases<TTestCase>(IReadOnlyCollection<TTestCase> testCases)
         where TTestCase : notnull, ITestCase => [.. testCases.OrderBy(static test => test.TestCaseDisplayName, StringComparer.Ordinal)];
+
+    public IReadOnlyCollection<TTestMethod?> OrderTestMethods<TTestMethod>(IReadOnlyCollection<TTestMethod?> testMethods)
+        where TTestMethod : notnull, ITestMethod => [.. testMethods.OrderBy(static method => method?.MethodName, StringComparer.Ordinal)];
+
+    public IReadOnlyCollection<TTestClass?> OrderTestClasses<TTestClass>(IReadOnlyCollection<TTestClass?> testClasses)
+        where TTestClass : notnull, ITestClass => [.. testClasses.OrderBy(static type => type?.TestClassName, StringComparer.Ordinal)];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : ITestCollection =>

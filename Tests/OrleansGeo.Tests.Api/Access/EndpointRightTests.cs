@@ -37,6 +37,15 @@ public sealed class EndpointRightTests : IDisposable
     }
 
     [Fact]
+    public async Task Right_that_is_only_metadata_does_not_open_an_endpoint()
+    {
+        await using var api = await ApiFixture.StartAsync(
+            _keys.Path, _keys.Add("reader", "read:*"),
+            static app => app.MapGet("/v1/unguarded", static () => "here").WithMetadata(EndpointRight.AdminAll));
+        (await api.SendAsync("GET", "/v1/unguarded")).IsProblem(403, "not-allowed", "Authorization");
+    }
+
+    [Fact]
     public async Task Only_probes_and_the_OpenAPI_description_need_no_key()
     {
         await using var api = await ApiFixture.StartAsync();

@@ -47,6 +47,8 @@ public sealed class DatumTextTests
     [InlineData(DatumType.Bytes, "-_8", "+/8=")]
     [InlineData(DatumType.Bytes, "-_8=", "+/8=")]
     [InlineData(DatumType.Bytes, "AA", "AA==")]
+    [InlineData(DatumType.Bytes, "QR==", "QQ==")]
+    [InlineData(DatumType.Bytes, "abd", "abc=")]
     [InlineData(DatumType.Json, " { \"b\" : 1.0 , \"a\" : [ ] } ", "{\"a\":[],\"b\":1}")]
     [InlineData(DatumType.Timestamp, "2025-03-01T12:30:00Z", "2025-03-01T12:30:00Z")]
     [InlineData(DatumType.Timestamp, "2025-03-01t12:30:00.500000000z", "2025-03-01T12:30:00.5Z")]

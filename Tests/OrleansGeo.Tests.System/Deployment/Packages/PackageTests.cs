@@ -42,8 +42,8 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
             .Select(static path => (Name: Path.GetFileName(path), Folder: path));
         foreach (var (name, folder) in projects.ExceptBy([.. s_programs, "OrleansGeo.Cli"], static project => project.Name))
         {
-            var (_, metadata, files) = Assert.Single(packages, package => package.Files.Contains($"lib/net10.0/{name}.dll"));
-            Assert.Contains($"lib/net10.0/{name}.xml", files);
+            var (_, metadata, files) = Assert.Single(packages, package => package.Files.Contains($"lib/net11.0/{name}.dll"));
+            Assert.Contains($"lib/net11.0/{name}.xml", files);
             var needed = XElement.Load(Path.Combine(folder, $"{name}.csproj")).Descendants("PackageReference")
                 .Select(static package => (string)package.Attribute("Include")!);
             Assert.Empty(needed.Except(DependenciesOf(metadata)));
@@ -59,7 +59,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         {
             Assert.DoesNotContain(files, static file => file.EndsWith(".dll", StringComparison.Ordinal));
             var whole = Assert.Single(DependenciesOf(metadata));
-            Assert.Contains($"lib/net10.0/{id}.dll", Nuspecs().Single(package => package.Id == whole).Files);
+            Assert.Contains($"lib/net11.0/{id}.dll", Nuspecs().Single(package => package.Id == whole).Files);
         }
 
         packed.Run(Project("former", Ids(s_formerPackages), """
@@ -99,7 +99,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         var tools = Nuspecs().Select(static package => package.Files)
             .Where(static files => files.Any(static file => file.StartsWith("tools/", StringComparison.Ordinal))).ToList();
         Assert.NotEmpty(tools);
-        Assert.All(tools, static files => Assert.Contains("tools/net10.0/any/THIRD-PARTY-NOTICES.md", files));
+        Assert.All(tools, static files => Assert.Contains("tools/net11.0/any/THIRD-PARTY-NOTICES.md", files));
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         var (port, url) = (FreePorts.Next(), $"http://127.0.0.1:{FreePorts.Next()}");
         var folder = Silo(port);
         packed.Run(folder, "dotnet", "build");
-        var program = Path.Combine(folder, "bin/Debug/net10.0/silo.dll");
+        var program = Path.Combine(folder, "bin/Debug/net11.0/silo.dll");
         using var silo = new SiloProcess(packed.StartOf(folder, "dotnet", program, "--urls", url, "--first-start", "true"));
         using var http = new HttpClient { BaseAddress = new(url) };
         await silo.UntilAsync("a grain has written its state", () => IsWrittenAsync(http, "/visits/ann"));
@@ -155,7 +155,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
 
         var url = $"http://127.0.0.1:{FreePorts.Next()}";
         using var silo = new SiloProcess(packed.StartOf(
-            folder, "dotnet", "bin/Debug/net10.0/walks.dll", $"--urls={url}", "--Orleans:Endpoints:AdvertisedIPAddress=127.0.0.1",
+            folder, "dotnet", "bin/Debug/net11.0/walks.dll", $"--urls={url}", "--Orleans:Endpoints:AdvertisedIPAddress=127.0.0.1",
             $"--Orleans:Endpoints:SiloPort={FreePorts.Next()}", "--Orleans:Endpoints:GatewayPort=0",
             $"--ConnectionStrings:geo=Endpoints={demo.At("n7", "/")};Region=europe-west1;Database=app"));
         using var http = new HttpClient { BaseAddress = new(url) };
@@ -194,7 +194,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         File.WriteAllText(Path.Combine(folder, $"{name}.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
               </PropertyGroup>

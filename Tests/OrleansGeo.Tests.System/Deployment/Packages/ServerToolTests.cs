@@ -26,11 +26,11 @@ public sealed class ServerToolTests(InstalledServerFixture server) : IClassFixtu
     public void Package_has_RocksDB_for_other_processors_too()
     {
         using var package = ZipFile.OpenRead(Assert.Single(Directory.GetFiles(server.Packed.Packages, "*.nupkg")));
-        using var dependencies = new StreamReader(package.GetEntry("tools/net10.0/any/OrleansGeo.Silo.deps.json")!.Open());
+        using var dependencies = new StreamReader(package.GetEntry("tools/net11.0/any/OrleansGeo.Silo.deps.json")!.Open());
         var listed = dependencies.ReadToEnd();
         foreach (var library in new[] { "runtimes/linux-x64/native/librocksdb.so", "runtimes/linux-arm64/native/librocksdb.so" })
         {
-            Assert.NotNull(package.GetEntry($"tools/net10.0/any/{library}"));
+            Assert.NotNull(package.GetEntry($"tools/net11.0/any/{library}"));
             Assert.Contains(library, listed, StringComparison.Ordinal);
         }
     }

@@ -10,6 +10,9 @@ namespace OrleansGeo.Tests.Orleans.Nine;
 /// </summary>
 internal sealed class ReleasedBuild(string commit)
 {
+    // These versions are for .NET 10. The current SDK builds them, and they run on its runtime.
+    private const string WithCurrentSdk = "-p:RollForward=Major -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false";
+
     private readonly string _folder = Path.Combine(SourceTree.Root, "artifacts", "released", commit);
 
     /// <summary>The first commit with data format 1. Its messages and data must stay readable.</summary>
@@ -67,7 +70,7 @@ internal sealed class ReleasedBuild(string commit)
 
         RunOrSkip($"git -C '{SourceTree.Root}' rev-parse --quiet --verify '{commit}^{{commit}}'", "this folder has no git history with it");
         Directory.CreateDirectory(_folder);
-        Posix.Run(["sh", "-c", $"git -C '{SourceTree.Root}' archive {commit} | tar -x -C '{_folder}'"]);
+        Posix.Run(["sh", "-c", $"git -C '{SourceTree.Root}' archive {commit} | tar -x --exclude=global.json -C '{_folder}'"]);
     }
 
     // The commands report their errors on the standard output.
@@ -78,8 +81,8 @@ internal sealed class ReleasedBuild(string commit)
         if (!isKept || !File.Exists(program))
         {
             Extract();
-            RunOrSkip($"dotnet restore '{project}' -v q >&2", "its packages cannot be restored");
-            Posix.Run(["sh", "-c", $"dotnet build '{project}' -c Release -v q -p:RunAnalyzers=false --no-restore >&2"]);
+            RunOrSkip($"dotnet restore '{project}' -v q {WithCurrentSdk} >&2", "its packages cannot be restored");
+            Posix.Run(["sh", "-c", $"dotnet build '{project}' -c Release -v q --no-restore {WithCurrentSdk} >&2"]);
         }
 
         return program;

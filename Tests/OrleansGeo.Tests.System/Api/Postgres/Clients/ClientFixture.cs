@@ -64,7 +64,7 @@ public sealed class ClientFixture : IAsyncLifetime
     {
         var project = SourceTree.PathOf($"Tests/{DotnetProject}");
         Run("dotnet", "build", project, "--disable-build-servers", "-p:RestoreLockedMode=true", "-p:RunAnalyzersDuringBuild=true");
-        return Path.Combine(project, "bin", "Debug", "net10.0", $"{DotnetProject}.dll");
+        return Path.Combine(project, "bin", "Debug", "net11.0", $"{DotnetProject}.dll");
     }
 
     private string InstallNodePackages()
