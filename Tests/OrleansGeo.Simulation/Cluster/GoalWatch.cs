@@ -16,6 +16,7 @@ internal sealed class GoalWatch
     public const string CommitsWithDeadVoter = "commits with a dead voter";
 
     private readonly SimCluster _cluster;
+    private readonly SurvivalGoal _firstGoalOfSystem;
     private readonly Dictionary<NodeId, long> _applied = [];
     private readonly Dictionary<RangeId, (LogIndex Commit, SurvivalGoal? Owed)> _ranges = [];
     private readonly HashSet<(RangeId Range, string Voters)> _chosenByTest = [];
@@ -24,6 +25,7 @@ internal sealed class GoalWatch
     public GoalWatch(SimCluster cluster)
     {
         _cluster = cluster;
+        _firstGoalOfSystem = GoalOfSystem(cluster.Network.Topology.Nodes.Select(static node => node.Region));
         cluster.Writing += (node, _, _) => CheckLeaders(node);
     }
 
@@ -80,9 +82,11 @@ internal sealed class GoalWatch
             return null;
         }
 
-        // The goal of system data follows from the nodes, whatever the range has declared.
-        var goal = range.Id == SystemKeys.RangeId ? GoalOfSystem(node.System) : range.Goal;
-        if (range.Generation == 1 || (!range.Configuration.IsJoint && MajorityPlace(range.Configuration.Voters, goal) is null))
+        // The goal of system data follows from the nodes, whatever the range has declared. A third region that joins raises it.
+        var isSystem = range.Id == SystemKeys.RangeId;
+        var goal = isSystem ? GoalOfSystem(RegionsOf(node.System)) : range.Goal;
+        var isAsCreated = range.Generation == 1 && (!isSystem || goal <= _firstGoalOfSystem);
+        if (isAsCreated || (!range.Configuration.IsJoint && MajorityPlace(range.Configuration.Voters, goal) is null))
         {
             return goal;
         }
@@ -91,9 +95,11 @@ internal sealed class GoalWatch
         return before > goal ? goal : before;
     }
 
-    private static SurvivalGoal GoalOfSystem(SystemView view) =>
-        view.Nodes.Values.Where(node => !view.IsLeaving(node.Id)).DistinctBy(static node => node.Region).Count() >= 3
-            ? SurvivalGoal.Region : SurvivalGoal.Zone;
+    private static IEnumerable<string> RegionsOf(SystemView view) =>
+        view.Nodes.Values.Where(node => !view.IsLeaving(node.Id)).Select(static node => node.Region);
+
+    private static SurvivalGoal GoalOfSystem(IEnumerable<string> regions) =>
+        regions.Distinct(StringComparer.Ordinal).Count() >= 3 ? SurvivalGoal.Region : SurvivalGoal.Zone;
 
     private string? MajorityPlace(ImmutableArray<NodeId> voters, SurvivalGoal goal) =>
         voters.CountBy(voter => PlaceOf(voter, goal), StringComparer.Ordinal).FirstOrDefault(place => place.Value > voters.Length / 2).Key;
