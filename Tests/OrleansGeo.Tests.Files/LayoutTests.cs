@@ -102,6 +102,7 @@ public sealed class LayoutTests
     [InlineData("id,note\na,b\nid,note\nz,9", 3, "repeats the header")]
     [InlineData("\uFEFFid,note\na,b\n\uFEFFid,note\nz,9", 3, "byte order mark")]
     [InlineData("\uFEFF\"id\",\"note\"\na,b\n\uFEFF\"id\",\"note\"\nz,9", 3, "byte order mark")]
+    [InlineData("\uFEFFid,note\n\uFEFFid,note\nz,9", 2, "byte order mark")]
     [InlineData("id,n\na,n/a\nz,9", 2, "use null=n/a")]
     [InlineData("{\"id\":\"a\"}\n\n{\"id\":\"b\",\"m\":1}\n{\"id\":\"z\"}", 3, "no column \"m\"")]
     [InlineData("{\"id\":\"a\"}\r\n{\"id\":5}\r\n{\"id\":\"z\"}", 2, "id: expected a string")]

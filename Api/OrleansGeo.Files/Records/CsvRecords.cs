@@ -131,6 +131,7 @@ internal static class CsvRecords
     {
         private const int ReadCharsMax = 16 * 1024;
         private int _count;
+        private bool _hasBegun;
 
         public long Line { get; set; }
 
@@ -138,6 +139,13 @@ internal static class CsvRecords
 
         public override int Read(char[] buffer, int index, int count)
         {
+            // The parser drops a byte order mark at its start. One in the text is a part of a value.
+            if (!_hasBegun)
+            {
+                (buffer[index], _hasBegun) = ('\uFEFF', true);
+                return 1;
+            }
+
             if (_count > CharsMax)
             {
                 throw FileRefusedException.Unreadable(Line, $"the row has more than {CharsMax:N0} characters, or a quote is not closed");
