@@ -1,13 +1,13 @@
 # geo-silo, built from the root of the repository:
 #   docker build -f infra/docker/Dockerfile -t orleansgeo .
-FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0-resolute AS build
 WORKDIR /src
 COPY . .
 # The restore checks the packages against the lock files. Publishing precompiles the silo for the platform of this stage.
 RUN dotnet restore Silo/OrleansGeo.Silo/OrleansGeo.Silo.csproj --locked-mode
 RUN dotnet publish Silo/OrleansGeo.Silo/OrleansGeo.Silo.csproj -c Release -o /app --no-self-contained
 
-FROM mcr.microsoft.com/dotnet/aspnet:11.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-resolute
 COPY --from=build /app /app
 RUN ln -s /app/OrleansGeo.Silo /usr/local/bin/geo-silo
 

@@ -103,7 +103,9 @@ public sealed class TlsTests : IAsyncDisposable
 
     private static async Task<string> NameAsync(int port, CertificateFiles files)
     {
-        await using var stream = await ConnectAsync(port, files);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, port, Cancellation);
+        await using var stream = await EncryptAsync(client.GetStream(), files);
         return stream.RemoteCertificate!.Subject;
     }
 
@@ -112,16 +114,21 @@ public sealed class TlsTests : IAsyncDisposable
     private static async Task<bool> IsRefusedAsync(Node node, int port, CertificateFiles? files)
     {
         var before = node.Refusals.Count;
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, port, Cancellation);
+        var plain = client.GetStream();
         try
         {
-            await using var stream = await ConnectAsync(port, files);
+            await using var stream = await EncryptAsync(plain, files);
             await EndAsync(stream);
         }
         catch (Exception refused) when (refused is AuthenticationException or IOException)
         {
-            // The silo has already closed the connection.
+            // The silo has sent an alert, or closed the connection.
         }
 
+        // It logs a refusal after its alert, and before it closes the connection.
+        await EndAsync(plain);
         return node.Refusals.Count > before;
     }
 
@@ -143,11 +150,9 @@ public sealed class TlsTests : IAsyncDisposable
         }
     }
 
-    private static async Task<SslStream> ConnectAsync(int port, CertificateFiles? files)
+    private static async Task<SslStream> EncryptAsync(Stream plain, CertificateFiles? files)
     {
-        var client = new TcpClient();
-        await client.ConnectAsync(IPAddress.Loopback, port, Cancellation);
-        var stream = new SslStream(client.GetStream(), false, static (_, shown, _, _) => shown is not null);
+        var stream = new SslStream(plain, leaveInnerStreamOpen: true, static (_, shown, _, _) => shown is not null);
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = "geo",

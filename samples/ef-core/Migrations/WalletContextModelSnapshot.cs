@@ -12,7 +12,7 @@ internal sealed class WalletContextModelSnapshot : ModelSnapshot
 
     protected override void BuildModel(ModelBuilder modelBuilder)
     {
-        modelBuilder.HasAnnotation("ProductVersion", "10.0.4").HasAnnotation("Relational:MaxIdentifierLength", 63);
+        modelBuilder.HasAnnotation("ProductVersion", "11.0.1").HasAnnotation("Relational:MaxIdentifierLength", 63);
         modelBuilder.UseIdentityByDefaultColumns();
         modelBuilder.Entity(Wallet, entity =>
         {
