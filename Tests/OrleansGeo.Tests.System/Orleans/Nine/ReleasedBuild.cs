@@ -10,8 +10,9 @@ namespace OrleansGeo.Tests.Orleans.Nine;
 /// </summary>
 internal sealed class ReleasedBuild(string commit)
 {
-    // These versions are for .NET 10. The current SDK builds them, and they run on its runtime.
-    private const string WithCurrentSdk = "-p:RollForward=Major -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false";
+    // These versions are for .NET 10. The current SDK builds them, each with a copy of that runtime.
+    private const string WithCurrentSdk = "--use-current-runtime -p:SelfContained=true -p:AppendRuntimeIdentifierToOutputPath=false"
+        + " -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false";
 
     private readonly string _folder = Path.Combine(SourceTree.Root, "artifacts", "released", commit);
 
