@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { Kysely, Migrator, PostgresDialect } from "kysely";
+import { Kysely, PostgresDialect } from "kysely";
+import { Migrator } from "kysely/migration";
 import { jsonArrayFrom } from "kysely/helpers/postgres";
 import pg from "pg";
 import { url } from "./address.js";
