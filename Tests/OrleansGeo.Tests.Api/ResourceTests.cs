@@ -219,14 +219,19 @@ public sealed class ResourceTests : IAsyncLifetime
         await api.SendAsync("PUT", $"{ApiFixture.Rows}/Bergen", "{}");
         await api.SendAsync("GET", $"{ApiFixture.Rows}/Tromso");
         await api.SendAsync("FROB", "/nowhere");
-        var text = (await api.SendAsync("GET", "/metrics")).Is(200).Text;
         const string Route = "http_route=\"/v1/databases/{db}/tables/{table}/rows/{**key}\"";
-        var counts = text.Split('\n')
-            .Where(static line => line.StartsWith("http_server_request_duration_seconds_count", StringComparison.Ordinal)).ToArray();
-        Assert.Contains(counts, static line => HasAll(line, Route, "method=\"PUT\"", "status_code=\"201\"", "} 2"));
-        Assert.Contains(counts, static line => HasAll(line, Route, "method=\"GET\"", "status_code=\"404\"", "} 1"));
-        Assert.Contains(counts, static line => HasAll(line, "method=\"_OTHER\"", "status_code=\"404\"", "} 1"));
-        Assert.DoesNotContain("Oslo", text, StringComparison.Ordinal);
+        await AwaitCountAsync(Route, "method=\"PUT\"", "status_code=\"201\"", "} 2");
+        await AwaitCountAsync(Route, "method=\"GET\"", "status_code=\"404\"", "} 1");
+        await AwaitCountAsync("method=\"_OTHER\"", "status_code=\"404\"", "} 1");
+        Assert.DoesNotContain("Oslo", await ReadPageAsync(), StringComparison.Ordinal);
+
+        async Task<string> ReadPageAsync() => (await api.SendAsync("GET", "/metrics")).Is(200).Text;
+
+        // The server counts a request after its response has ended.
+        Task AwaitCountAsync(params string[] parts) => Eventually.HoldsAsync(
+            $"the metrics have a count with {string.Join(" and ", parts)}",
+            async () => (await ReadPageAsync()).Split('\n')
+                .Any(line => HasAll(line, ["http_server_request_duration_seconds_count", .. parts])));
     }
 
     private static bool HasAll(string line, params string[] parts) =>
