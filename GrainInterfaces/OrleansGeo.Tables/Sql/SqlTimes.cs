@@ -14,9 +14,16 @@ internal static partial class SqlTimes
 
     /// <summary>Reads a time of day.</summary>
     /// <exception cref="FormatException">The text is another value, or 24:00:00.</exception>
-    public static TimeOnly ParseTime(string text) => text.StartsWith("24:", StringComparison.Ordinal)
-        ? throw new FormatException("a TimeOnly ends before 24:00:00")
-        : TimeOnly.ParseExact(text, "HH:mm:ss.FFFFFF", CultureInfo.InvariantCulture);
+    public static TimeOnly ParseTime(string text)
+    {
+        // .NET would read it as 00:00:00.
+        if (text.StartsWith("24:", StringComparison.Ordinal))
+        {
+            throw new FormatException("a TimeOnly ends before 24:00:00");
+        }
+
+        return TimeOnly.ParseExact(text, "HH:mm:ss.FFFFFF", CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Reads an interval or a time of day. A day has 24 hours.</summary>
     /// <exception cref="FormatException">The text is another value, or has months.</exception>
