@@ -16,6 +16,6 @@ internal static class TestGroup
     public static string QueryOf(string group)
     {
         var dot = group.LastIndexOf('.');
-        return $"/*/{group[..dot]}/{group[(dot + 1)..]}{(IsLong(group) ? "" : "/*[Tier!=long]")}";
+        return $"/*/{group[..dot]}/{group[(dot + 1)..]}{(IsLong(group) ? "" : "/*/[Tier!=long]")}";
     }
 }

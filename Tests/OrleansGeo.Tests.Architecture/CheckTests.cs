@@ -35,7 +35,7 @@ public sealed class CheckTests
         var map = CoverageMap.Of([new(Common, 1, [0]), new($"{Rare}/Fast", 1, [0, 1]), new($"{Rare}/Slow", 60, [0, 1])], ["A.cs", "A.cs"]);
 
         Assert.Equal(
-            ["/*/OrleansGeo.Tests.Sql/RareTests/Fast", "/*/OrleansGeo.Tests.Sql/CommonTests/*[Tier!=long]"],
+            ["/*/OrleansGeo.Tests.Sql/RareTests/Fast", "/*/OrleansGeo.Tests.Sql/CommonTests/*/[Tier!=long]"],
             map.GroupsOf("A.cs").Select(TestGroup.QueryOf));
     }
 
@@ -75,6 +75,13 @@ public sealed class CheckTests
     public void The_name_of_each_test_class_begins_with_its_project() => Expect.Nothing(TestFiles()
         .Where(static file => TestGroup.ProjectOf(file.Value) != file.Key.Split('/')[1])
         .Select(static file => $"{file.Key} needs a namespace of its project"));
+
+    [Fact]
+    public void The_query_of_a_class_selects_its_tests_in_xunit()
+    {
+        var filter = Xunit.Runner.Common.QueryFilterParser.Parse(TestGroup.QueryOf(typeof(CheckTests).FullName!));
+        Assert.True(filter.Filter(TestGroup.ProjectOf(typeof(CheckTests).FullName!), TestContext.Current.TestCase!));
+    }
 
     private static Dictionary<string, string> TestFiles() =>
         CheckRun.TestFiles(CheckPlan.Projects.SelectMany(Checkout.SourcesOf).ToDictionary(static path => path, SourceTree.Read));
