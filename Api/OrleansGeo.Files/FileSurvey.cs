@@ -6,7 +6,8 @@ using OrleansGeo.Files.Values;
 namespace OrleansGeo.Files;
 
 /// <summary>The first pass over a file for a table. It settles the conventions of the columns, or refuses the file as ambiguous.</summary>
-internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, ColumnReader[] readers, ImportOptions options)
+internal sealed partial class FileSurvey(
+    RecordSource source, FieldMap fields, ColumnReader[] readers, MissingColumns missing, ImportOptions options)
 {
     /// <summary>False if the survey has shown that no two lines have the same key. That saves a pass over the file.</summary>
     public bool MayRepeatKeys { get; private set; } = true;
@@ -55,9 +56,20 @@ internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, C
             }
 
             doubts?.Observe(record);
+            if (record.Error is null)
+            {
+                missing.AddRow();
+            }
+
             foreach (var cell in record.Cells)
             {
-                if (fields.PositionOf(cell.Field) is >= 0 and var position && readers[position].TextOf(cell) is { Length: > 0 } text)
+                if (fields.PositionOf(cell.Field) is not (>= 0 and var position))
+                {
+                    continue;
+                }
+
+                missing.AddColumn(position);
+                if (readers[position].TextOf(cell) is { Length: > 0 } text)
                 {
                     readers[position].Observe(record.Line, text);
                     NoteText(record.Line, cell.Kind, text, readers[position].Column, log);

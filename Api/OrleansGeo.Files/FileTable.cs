@@ -34,6 +34,12 @@ internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable =
     /// <summary>The declared type of SQL; null if there is none. Only with one does a column take long decimals and infinities.</summary>
     public DeclaredType? Declared { get; init; }
 
+    /// <summary>True for a generated column and the region column. A write that lacks such a column resets nothing.</summary>
+    public bool IsMaintained { get; init; }
+
+    /// <summary>True if a new row must have a value for the column.</summary>
+    public bool IsRequired => !IsNullable && !HasDefault;
+
     /// <summary>The distance between two numbers of the column's sequence; zero if it has none.</summary>
     public long SequenceIncrement { get; init; }
 

@@ -58,9 +58,10 @@ internal sealed class ImportOptions
     [
         new(
             "mode",
-            "put: insert or replace rows; insert: only new rows; merge: change the given columns of existing rows; increment: add a "
-                + "number to one column. The default is put, or insert together with create",
-            "put", "insert", "merge", "increment"),
+            "upsert: add new rows, and in existing ones set only the columns of the file; put: add new rows, and replace existing ones "
+                + "with all their columns; insert: only new rows; merge: only existing rows, as a JSON merge patch; increment: add a "
+                + "number to one column. The default is upsert, or insert together with create",
+            "upsert", "put", "insert", "merge", "increment"),
         new("create", "create the table from the columns of the file, unless it exists", "false", "true"),
         new("dryRun", "write no rows, but show how the file is understood", "false", "true"),
         new(
@@ -99,9 +100,9 @@ internal sealed class ImportOptions
         new("noQuotes", "read quotes as ordinary characters", "false", "true"),
     ];
 
-    /// <summary>The kind of the writes: put, insert, merge or increment.</summary>
-    /// <remarks>Inserts generate missing keys, and report rows with the same key, where puts would replace them.</remarks>
-    public string Mode => _given("mode") ?? (Creates ? "insert" : "put");
+    /// <summary>The kind of the writes: upsert, put, insert, merge or increment.</summary>
+    /// <remarks>Inserts generate missing keys, and report rows with the same key, where upserts would change them.</remarks>
+    public string Mode => _given("mode") ?? (Creates ? "insert" : "upsert");
 
     /// <summary>True if a missing table is created.</summary>
     public bool Creates => IsOn("create");

@@ -15,29 +15,34 @@ internal sealed class RowFile
     private readonly FieldMap _fields;
     private readonly FileSurvey _survey;
     private readonly ColumnReader[] _readers;
-    private readonly string _mode;
+    private readonly MissingColumns _missing;
     private readonly List<string> _notes = [];
 
     private RowFile(
         TextFile text, RecordSource source, FileTable table, bool isProposed, ImportOptions options, CancellationToken cancellation)
     {
         (_source, _options, Table, Encoding) = (source, options, table, text.Encoding.WebName);
-        _mode = isProposed && table.Columns[table.Key[0]].HasDefault ? "insert" : options.Mode;
+        Mode = isProposed && table.Columns[table.Key[0]].HasDefault ? "insert" : options.Mode;
         var isPointUsual = Delimiter is null or ',' || source is CsvSource { Layout.Dialect.IsDump: true };
         _readers =
         [
             .. table.Columns.Select((one, at) => new ColumnReader(one, options, isPointUsual) { FitsValues = table.IdentifiesRows(at) }),
         ];
         _fields = new(source, table, isProposed, options);
-        _survey = new(source, _fields, _readers, options);
+        _missing = new(table);
+        _survey = new(source, _fields, _readers, _missing, options);
         CheckHeader();
-        var log = _survey.Run(isProposed, _mode == "increment" ? [] : table.Key, cancellation);
+        var log = _survey.Run(isProposed, Mode == "increment" ? [] : table.Key, cancellation);
         Skipped = [.. log.Skipped];
         _notes.AddRange([.. Skipped.Select(DescribeSkipped).OfType<string>(), .. log.Notes]);
+        _notes.AddRange(!isProposed && _missing.Describe(options) is { } missing ? [missing] : []);
     }
 
     /// <summary>The table that the rows are for.</summary>
     public FileTable Table { get; }
+
+    /// <summary>The kind of the writes. It is that of the options, but insert for a new table whose key is generated.</summary>
+    public string Mode { get; }
 
     /// <summary>The format.</summary>
     public FileFormat Format => _source.Format;
@@ -113,6 +118,9 @@ internal sealed class RowFile
     /// <summary>Returns the name that the file has for the column at a position of the table; null if the file lacks the column.</summary>
     public string? SourceOf(int position) => _fields.FieldOf(position) is >= 0 and var field ? _source.Names[field] : null;
 
+    /// <summary>Returns the number of rows that lack the column at a position. Only in JSON can some rows have it and others not.</summary>
+    public long RowsWithout(int position) => _missing.RowsWithout(position);
+
     /// <summary>Reads all rows from the beginning. Only one enumeration may run at a time.</summary>
     public IEnumerable<FileRow> Read() => _source.Read().Where(record => !_survey.IsEmptyRow(record)).Select(ToRow);
 
@@ -133,14 +141,16 @@ internal sealed class RowFile
     }
 
     private RepeatedKeys FindRepeated(CancellationToken cancellation) =>
-        _mode == "increment" || !_survey.MayRepeatKeys ? default : RepeatedKeys.Find(Read(), Table.Key, _options, cancellation);
+        Mode == "increment" || !_survey.MayRepeatKeys ? default : RepeatedKeys.Find(Read(), Table.Key, _options, cancellation);
 
     private RowFile Noting(RepeatedKeys repeated)
     {
-        var effect = _mode switch
+        var effect = Mode switch
         {
             "insert" => "Only the first line with each key is written; the others fail.",
             "merge" => "The values of the last line with each key replace those of the others.",
+            "upsert" => "The values of the last line with each key replace those of the others, so the table gets fewer rows than the "
+                + "file has.",
             _ => "The last line with each key replaces the others, so the table gets fewer rows than the file has.",
         };
         (Repeated, Repetition) = (repeated.Count, repeated.Count == 0 ? null : repeated.Describe(Table));
@@ -208,7 +218,7 @@ internal sealed class RowFile
     // Returns null if the store generates the value.
     private string? DescribeMissingKey(int position) => Table.Columns[position] switch
     {
-        { HasDefault: true } when _mode == "insert" => null,
+        { HasDefault: true } when Mode == "insert" => null,
         { HasDefault: true, Name: var name } => $"the key column {name} is missing; to generate it, use {_options.Spell("mode", "insert")}",
         { Name: var name } => $"the key column {name} is missing",
     };
@@ -286,7 +296,7 @@ internal sealed class RowFile
             }
         }
 
-        return _mode != "increment" ? row
+        return Mode != "increment" ? row
             : row.Values.Length != Table.Key.Length + 1 ? new(row.Line, [], "increment needs the key and exactly one other column")
             : row.Values.Any(static one => one.Value.IsNull) ? new(row.Line, [], "increment needs a number, but the value is null")
             : row;

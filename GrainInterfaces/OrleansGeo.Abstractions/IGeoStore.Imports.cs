@@ -10,6 +10,9 @@ namespace OrleansGeo;
 [Encoded]
 public sealed record ImportedRows(int Written, int Created, HlcTimestamp Version, ImmutableArray<FailedWrite> Failures)
 {
+    /// <summary>The number of executed writes whose row existed before.</summary>
+    public int Replaced => Written - Created;
+
     /// <summary>Counts the results of a batch.</summary>
     internal static GeoResult<ImportedRows> Of(GeoResult<Listing<GeoResult<WriteResult>>> batch)
     {
@@ -48,9 +51,10 @@ public partial interface IGeoStore
         AskAsync(new AdvanceSequence(table, column, past), options, cancellation);
 
     /// <summary>
-    /// Executes writes as <see cref="WriteRowsAsync"/> does, but returns only their number and the failures. Puts and inserts without
-    /// preconditions are then many times faster, unless the table has indexes or is regional by row, or a key occurs twice. An idempotency
-    /// key must not be used again for other writes. If a range fails, the rows with higher keys get its error too.
+    /// Executes writes as <see cref="WriteRowsAsync"/> does, but returns only their number and the failures. Upserts, puts and inserts
+    /// without preconditions are then many times faster, unless the table has indexes or is regional by row, or a key occurs twice. Use
+    /// <see cref="WriteKind.Upsert"/> to keep the columns that the writes do not have. An idempotency key must not be used again for other
+    /// writes. If a range fails, the rows with higher keys get its error too.
     /// Nodes of 0.1.0 refuse this request.
     /// </summary>
     async Task<GeoResult<ImportedRows>> ImportRowsAsync(

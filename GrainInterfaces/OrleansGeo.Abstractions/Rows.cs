@@ -62,6 +62,12 @@ public enum WriteKind : byte
     /// type.
     /// </summary>
     Increment = 5,
+
+    /// <summary>
+    /// Sets the given columns of the row, and keeps its other columns. If the row does not exist, creates it with their defaults. A JSON
+    /// value replaces the stored one. Transactions refuse this kind.
+    /// </summary>
+    Upsert = 6,
 }
 
 /// <summary>The precondition of a write. If it is false, the write fails with <see cref="GeoErrorKind.PreconditionFailed"/>.</summary>
@@ -92,7 +98,7 @@ public sealed record Precondition(
 /// <summary>One row to write.</summary>
 /// <param name="Kind">The kind of the write.</param>
 /// <param name="Key">The primary key values. In an insert, the default is used for a null value.</param>
-/// <param name="Values">The other columns by name. For missing columns, a put uses the default and a merge changes nothing.</param>
+/// <param name="Values">The other columns by name. A put gives missing columns their defaults; a merge or upsert keeps them.</param>
 /// <param name="Precondition">The precondition.</param>
 [Encoded]
 public sealed record RowWrite(
@@ -103,6 +109,18 @@ public sealed record RowWrite(
 {
     /// <summary>The write as its client sent it, if a gateway has added generated values since. It identifies a repeated request.</summary>
     internal RowWrite? Sent { get; init; }
+
+    /// <summary>The <see cref="Values"/> without the generated ones, which a gateway adds at the end.</summary>
+    internal ImmutableArray<KeyValuePair<string, Datum>> GivenValues()
+    {
+        var count = Values.Length;
+        while (Sent is not null && count > 0 && !Sent.Values.Any(sent => sent.Key == Values[count - 1].Key))
+        {
+            count--;
+        }
+
+        return count == Values.Length ? Values : Values[..count];
+    }
 
     /// <summary>SQL has checked each value, or it comes from the stored row, which may keep what a new row must not have.</summary>
     internal bool HasCheckedValues { get; init; }

@@ -54,9 +54,9 @@ public sealed class AccountingTests
     [Theory]
     [InlineData(Rows + "C,3\nD,4\nE,5\nCountry,42\n", "Line 7 has the sum")]
     [InlineData(Rows + "\"Source: office, May\",\n", "in line 4")]
-    [InlineData("town,people,area\nNorth,,\na,1,1\nb,1,1\nc,1,1\nd,1,1\n", "\"North\" in line 2")]
-    public void Unusual_row_is_read_with_a_note(string text, string note) =>
-        Assert.Contains(note, Assert.Single(Sample.Open(text, Towns + ",area:int64").Notes), StringComparison.Ordinal);
+    [InlineData("town,people,area\nNorth,,\na,1,1\nb,1,1\nc,1,1\nd,1,1\n", "\"North\" in line 2", ",area:int64")]
+    public void Unusual_row_is_read_with_a_note(string text, string note, string otherColumns = "") =>
+        Assert.Contains(note, Assert.Single(Sample.Open(text, Towns + otherColumns).Notes), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("id,note\n--,----\na,x\n")]

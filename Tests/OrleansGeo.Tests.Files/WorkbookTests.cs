@@ -72,7 +72,8 @@ public sealed class WorkbookTests
 
     [Fact]
     public void Cell_with_an_error_has_a_note() => Assert.Contains(
-        "#DIV/0!", Assert.Single(Sample.Open(Workbook(("S", [Texts("id", "n"), Texts("a") + "<c t=\"e\"><v>#N/A</v></c>"]))).Notes),
+        "#DIV/0!",
+        Assert.Single(Sample.Open(Workbook(("S", [Texts("id", "n", "note"), Texts("a") + "<c t=\"e\"><v>#N/A</v></c>"]))).Notes),
         StringComparison.Ordinal);
 
     [Fact]

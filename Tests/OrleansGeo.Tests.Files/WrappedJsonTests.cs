@@ -21,7 +21,7 @@ public sealed class WrappedJsonTests
     [Fact]
     public void Members_beside_the_rows_have_a_note() => Assert.EndsWith(
         "left out: \"count\", \"next\".",
-        Assert.Single(Sample.Open("""{"count":1,"results":[{"id":"a"}],"next":{"n":[1]}}""", options: "rows=results").Notes),
+        Assert.Single(Sample.Open("""{"count":1,"results":[{"id":"a"}],"next":{"n":[1]}}""", "id:string", "rows=results").Notes),
         StringComparison.Ordinal);
 
     [Fact]

@@ -22,11 +22,12 @@ internal static class FileTables
     public static FileColumn ColumnAt(TableInfo table, int position)
     {
         var column = table.Spec.Columns[position];
-        var hasDefault = DeclaredType.HasDefault(column.SqlType)
-            || column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null
-            || column.GeneratedAs is not null || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column;
+        var isMaintained = column.GeneratedAs is not null || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column;
+        var hasDefault = isMaintained || DeclaredType.HasDefault(column.SqlType)
+            || column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null;
         return new(column.Name, column.Type, column.Nullable && !table.IsKey(column.Name), hasDefault)
         {
+            IsMaintained = isMaintained,
             FormerNames = table.HistoryOf(position)?.FormerNames ?? [],
             Declared = column.SqlType is { } declared ? DeclaredType.Parse(declared) : null,
             SequenceIncrement = column.Sequence?.Increment ?? 0,

@@ -152,7 +152,7 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
         report.AddNote(order.Note);
         var run = new ImportRun(http, store, name, report, order) { Name = identity, StopsAtFailure = StopsAtFailure };
         return await AdvanceSequencesAsync(file, options, report)
-            ?? await run.WriteAsync(file, Enum.Parse<WriteKind>(options.Mode, ignoreCase: true));
+            ?? await run.WriteAsync(file, Enum.Parse<WriteKind>(file.Mode, ignoreCase: true));
     }
 
     // Reading a whole file can take minutes, so it gets a thread of its own.

@@ -31,10 +31,13 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
     private readonly List<string> _notes = [.. file.Notes];
     private ResponseMeta _meta = meta;
     private HlcTimestamp _newest;
-    private long _created;
     private long _checked;
 
     public long Written { get; private set; }
+
+    public long Created { get; private set; }
+
+    public long Replaced { get; private set; }
 
     public long Failed { get; private set; }
 
@@ -43,12 +46,13 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
     public void AddWritten(GeoResult<ImportedRows> batch)
     {
         Written += batch.Value!.Written;
-        _created += batch.Value.Created;
+        Created += batch.Value.Created;
+        Replaced += batch.Value.Replaced;
         AddCompleted(batch);
     }
 
     /// <summary>Counts the new rows of one transaction.</summary>
-    public void AddCommitted(long rows, ResponseMeta commit) => (Written, _created, _meta) = (rows, rows, commit);
+    public void AddCommitted(long rows, ResponseMeta commit) => (Written, Created, _meta) = (rows, rows, commit);
 
     /// <summary>Adds second writes of rows that are counted already.</summary>
     public void AddCompleted(GeoResult<ImportedRows> batch)
@@ -114,13 +118,13 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
     {
         var columns = file.Table.Columns;
         var view = new ImportView(
-            Written + Failed + _checked, Written, _created, Failed, [.. _failures], [.. _notes],
+            Written + Failed + _checked, Written, Created, Failed, [.. _failures], [.. _notes],
             new(file.Format.ToString().ToLowerInvariant(), file.Encoding, file.Delimiter?.ToString(), file.HeaderLine),
-            new(
-                tableState, [.. columns.Select((one, at) => new ImportColumnView(one.Name, SchemaWords.Of(one.Type), file.SourceOf(at)))],
-                [.. file.Table.Key.Select(at => columns[at].Name)]),
+            new(tableState, [.. columns.Select(ViewOf)], [.. file.Table.Key.Select(at => columns[at].Name)]),
             preview)
         {
+            Replaced = Replaced,
+            Mode = file.Mode,
             Repeated = file.Repeated,
             Skipped = [.. file.Skipped.Select(static lines => new ImportSkippedView(lines.Word, lines.Count, lines.FirstLine))],
         };
@@ -142,6 +146,12 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
         await SendAsync(new(Problem: JsonBuffer.ToElement(writer => problem.Write(writer, trace: null))));
         return Results.Empty;
     }
+
+    private ImportColumnView ViewOf(FileColumn column, int at) => new(column.Name, SchemaWords.Of(column.Type), file.SourceOf(at))
+    {
+        RowsWithout = file.RowsWithout(at),
+        Required = column.IsRequired,
+    };
 
     private void WriteRow(Utf8JsonWriter writer, FileRow row)
     {

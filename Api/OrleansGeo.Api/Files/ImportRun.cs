@@ -51,7 +51,8 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
         return _stop is null ? null : _stop with
         {
             Detail = $"{_stop.Detail}. The import stopped; {report.Written} rows are known to be written.{incomplete}",
-            Facts = _stop.Facts!.SetItem("written", $"{report.Written}").SetItem("failed", $"{report.Failed}"),
+            Facts = _stop.Facts!.SetItem("written", $"{report.Written}").SetItem("created", $"{report.Created}")
+                .SetItem("replaced", $"{report.Replaced}").SetItem("failed", $"{report.Failed}"),
         };
     }
 

@@ -13,6 +13,7 @@ internal static class MemberWords
     private static readonly string[] s_goals = Words(SchemaWords.Goals);
     private static readonly string[] s_placements = Words(SchemaWords.Placements);
     private static readonly string[] s_writes = ["put", "insert", "merge", "delete", "increment"];
+    private static readonly string[] s_batchWrites = [.. s_writes, "upsert"];
     private static readonly string[] s_isolations = ["serializable", "strict"];
 
     private static readonly Dictionary<(string Body, string Member), string[]> s_words = new()
@@ -27,13 +28,13 @@ internal static class MemberWords
         [(nameof(DatabaseChangeBody), "placement")] = s_placements,
         [(nameof(TableBody), "survive")] = s_goals,
         [(nameof(TableChangeBody), "survive")] = s_goals,
-        [(nameof(BatchWriteBody), "op")] = s_writes,
+        [(nameof(BatchWriteBody), "op")] = s_batchWrites,
         [(nameof(TransactionWriteBody), "op")] = s_writes,
         [(nameof(TransactionConditionBody), "op")] = ["=", "!=", "<", "<=", ">", ">=", "is null", "is not null"],
         [(nameof(TransactionBody), "isolation")] = s_isolations,
         [(nameof(TransactionBeginBody), "isolation")] = s_isolations,
         [(nameof(ExplainBody), "operation")] = ["read", "scan", "write", "transaction"],
-        [(nameof(ExplainBody), "op")] = s_writes,
+        [(nameof(ExplainBody), "op")] = s_batchWrites,
         [(nameof(ExplainBody), "isolation")] = s_isolations,
     };
 

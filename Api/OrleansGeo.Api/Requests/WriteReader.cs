@@ -11,7 +11,7 @@ internal static class WriteReader
     private static readonly (string Word, WriteKind Value)[] s_operations =
     [
         ("put", WriteKind.Put), ("insert", WriteKind.Insert), ("merge", WriteKind.Merge), ("delete", WriteKind.Delete),
-        ("increment", WriteKind.Increment),
+        ("increment", WriteKind.Increment), ("upsert", WriteKind.Upsert),
     ];
 
     /// <summary>

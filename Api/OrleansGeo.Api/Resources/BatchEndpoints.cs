@@ -161,6 +161,7 @@ internal sealed class MinimalBatchAnswer(ImportedRows imported, ResponseMeta met
         }
 
         writer.WriteEndArray();
+        writer.WriteNumber("created", imported.Created);
         if (imported.Written > 0)
         {
             writer.WriteString("newestVersion", imported.Version.ToString());

@@ -18,6 +18,12 @@ internal sealed record ImportView(
     ImportFileView File, ImportTableView Table,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImmutableArray<JsonElement>? Preview = null)
 {
+    /// <summary>The number of written rows whose key existed, in the table or in an earlier line. The mode says what they keep.</summary>
+    public long Replaced { get; init; }
+
+    /// <summary>The kind of the writes: upsert, put, insert, merge or increment.</summary>
+    public required string Mode { get; init; }
+
     /// <summary>The number of rows that have the key of an earlier row of the file; 0 for increments.</summary>
     public long Repeated { get; init; }
 
@@ -38,7 +44,14 @@ internal sealed record ImportFileView(string Format, string Encoding, string? De
 internal sealed record ImportTableView(string State, ImmutableArray<ImportColumnView> Columns, ImmutableArray<string> PrimaryKey);
 
 /// <summary>A column of the table. The source is its name in the file; null if the file lacks it.</summary>
-internal sealed record ImportColumnView(string Name, string Type, string? Source);
+internal sealed record ImportColumnView(string Name, string Type, string? Source)
+{
+    /// <summary>The number of rows of the file that lack the column. Only in JSON can some rows have it and others not.</summary>
+    public long RowsWithout { get; init; }
+
+    /// <summary>True if a new row fails without the column: it cannot be null, and has no default.</summary>
+    public bool Required { get; init; }
+}
 
 /// <summary>The progress of an import: all rows up to the line are written or have failed.</summary>
 internal sealed record ImportProgressView(long Line, long Written, long Failed);

@@ -73,8 +73,9 @@ internal sealed record SplitBody(ImmutableArray<JsonElement>? At = null);
 internal sealed record TransferLeaderBody(string Node);
 
 /// <summary>
-/// One write of a batch. <c>op</c> is put, insert, merge, delete or increment. The key may be in <c>key</c> or in the row. An increment
-/// adds <c>by</c> to the column <c>field</c>, and has no row. <c>jsonTexts</c> has exact texts of JSON values in the row, as in a scan.
+/// One write of a batch. <c>op</c> is put, insert, upsert, merge, delete or increment. The key may be in <c>key</c> or in the row. An
+/// upsert sets the given columns, or creates the row. An increment adds <c>by</c> to the column <c>field</c>, and has no row.
+/// <c>jsonTexts</c> has exact texts of JSON values in the row, as in a scan.
 /// </summary>
 internal sealed record BatchWriteBody(
     string Op, ImmutableArray<JsonElement>? Key = null, JsonObject? Row = null, string? Field = null, JsonElement? By = null,
@@ -94,10 +95,11 @@ internal sealed record BatchResultView(
     int Status, ImmutableArray<JsonElement>? Key = null, string? Version = null, ProblemView? Problem = null);
 
 /// <summary>
-/// The outcomes, in the order of the writes. With the header 'Prefer: return=minimal', puts and inserts are faster, each success has only
-/// the status 204, and <c>newestVersion</c> is the highest version that was written.
+/// The outcomes, in the order of the writes. With the header 'Prefer: return=minimal', upserts, puts and inserts are faster, and each
+/// success has only the status 204. <c>newestVersion</c> is then the highest version that was written, and <c>created</c> the number of new
+/// rows.
 /// </summary>
-internal sealed record BatchView(ImmutableArray<BatchResultView> Results, string? NewestVersion = null);
+internal sealed record BatchView(ImmutableArray<BatchResultView> Results, string? NewestVersion = null, int? Created = null);
 
 /// <summary>A row to read in a transaction.</summary>
 internal sealed record TransactionReadBody(string Table, ImmutableArray<JsonElement> Key);

@@ -80,7 +80,7 @@ internal static class ImportCommand
             }
 
             var begun = await session.SendAsync(RestRequest.Get(RestPath.WithQuery(name.Path("rows"), ("limit", "1"))));
-            await new ImportRun(session, schema, begun, content, chosen, order).WriteAsync(options.Mode, run);
+            await new ImportRun(session, schema, begun, content, chosen, order).WriteAsync(file.Mode, run);
         }
     }
 

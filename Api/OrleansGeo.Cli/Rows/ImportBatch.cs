@@ -21,8 +21,8 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     // A longer write may need the whole body of a request.
     private const int AloneCharacters = 4 * CharactersMax;
 
-    /// <summary>True for puts and inserts, which the cluster can write as sorted runs.</summary>
-    public bool ReplacesRows { get; private init; }
+    /// <summary>True for upserts, puts and inserts, which the cluster can write as sorted runs.</summary>
+    public bool MayCreateRows { get; private init; }
 
     /// <summary>The <see cref="FileRow.IncompleteId"/> of each row.</summary>
     public ImmutableArray<long?> IncompleteIds { get; private init; }
@@ -30,7 +30,7 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     /// <summary>Puts rows into batches, in their order.</summary>
     /// <param name="rows">The rows.</param>
     /// <param name="schema">The table.</param>
-    /// <param name="operation">put, insert, merge or increment.</param>
+    /// <param name="operation">upsert, put, insert, merge or increment.</param>
     /// <param name="run">A name that changes the idempotency keys, to write the same rows again on purpose.</param>
     public static IEnumerable<ImportBatch> Of(IEnumerable<FileRow> rows, TableSchema schema, string operation, string run)
     {
@@ -73,7 +73,7 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{schema.Id} {lines[0]} {run} {json}"));
             var batch = new ImportBatch([.. lines], json, $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}", keys)
             {
-                ReplacesRows = operation is "put" or "insert",
+                MayCreateRows = operation is "upsert" or "put" or "insert",
                 IncompleteIds = [.. incompleteIds],
             };
             incompleteIds.Clear();

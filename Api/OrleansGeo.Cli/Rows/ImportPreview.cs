@@ -19,7 +19,7 @@ internal static class ImportPreview
         {
             columns.Add(
                 column.Name, ColumnType.NameOf(column.Type), file.Table.Key.Contains(at) ? "yes" : "",
-                PrintableText.Of(file.SourceOf(at) ?? ""));
+                DescribeSource(file, at));
         }
 
         columns.WriteTo(output);
@@ -39,4 +39,11 @@ internal static class ImportPreview
 
         first.WriteTo(output);
     }
+
+    private static string DescribeSource(RowFile file, int position) => (file.SourceOf(position), file.RowsWithout(position)) switch
+    {
+        (null, _) => "(missing)",
+        (var name, 0) => PrintableText.Of(name),
+        (var name, var rows) => $"{PrintableText.Of(name)} (missing in {rows:N0} {(rows == 1 ? "row" : "rows")})",
+    };
 }

@@ -23,6 +23,9 @@ internal sealed class ImportRun(
     private readonly List<int> _refused = [];
     private readonly List<(int Line, ImportBatch Batch, CommandFailedException Reason)> _wrong = [];
     private int _written;
+
+    // The number of written rows whose key was new; null if an answer has not told it, as for merges and increments.
+    private int? _created = 0;
     private int _earlier;
     private int _line;
     private bool _isCompleting;
@@ -77,7 +80,9 @@ internal sealed class ImportRun(
         await CountAsync(progress, static () => true);
     }
 
-    private string Summary() => $"{RowsWere(_written)} written.";
+    private string Summary() => _written > 0 && _created is { } created
+        ? $"{RowsWere(_written)} written: {created:N0} new, {_written - created:N0} replaced."
+        : $"{RowsWere(_written)} written.";
 
     private static string RowsWere(long count) => count == 1 ? "1 row was" : $"{count:N0} rows were";
 
@@ -105,7 +110,7 @@ internal sealed class ImportRun(
     {
         var request = RestRequest.Post(schema.Name.Path("rows:batch"), batch.Json).Within(s_timeout)
             .With("Idempotency-Key", batch.Key).With("Geo-Session", begun.Header("Geo-Session"))
-            .With("Prefer", batch.ReplacesRows ? "return=minimal" : null);
+            .With("Prefer", batch.MayCreateRows ? "return=minimal" : null);
         if (session.PrintsCurl(request))
         {
             return;
@@ -149,6 +154,7 @@ internal sealed class ImportRun(
             throw Failures.Of(open, reply.Request);
         }
 
+        var before = _written;
         foreach (var (result, line, incompleteId) in reply.Json.Items("results").Zip(sent.Batch.Lines, sent.Batch.IncompleteIds))
         {
             if (result.Has("problem"))
@@ -161,6 +167,12 @@ internal sealed class ImportRun(
                 var isEarlier = IsEarlier(result.Has("version") ? result.Text("version") : reply.Json.Text("newestVersion"));
                 (_earlier, _written) = isEarlier ? (_earlier + 1, _written) : (_earlier, _written + 1);
             }
+        }
+
+        // Only a minimal answer has this number. It has one version for all rows, so either all of them were counted, or none.
+        if (_written > before)
+        {
+            _created += reply.Json.Has("created") ? reply.Json.GetProperty("created").GetInt32() : null;
         }
     }
 

@@ -25,9 +25,10 @@ internal sealed class TableSchema
         [
             .. table.Items("columns").Select(column => new FileColumn(
                 column.Name("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
-                column.Has("default") || column.Has("sequence") || column.Name("name") == region
+                column.Has("default") || column.Has("sequence") || IsMaintained(column)
                 || (column.Has("sqlType") && DeclaredType.HasDefault(column.Text("sqlType"))))
             {
+                IsMaintained = IsMaintained(column),
                 Declared = column.Has("sqlType") ? DeclaredType.Parse(column.Text("sqlType")) : null,
                 SequenceIncrement = column.Has("sequence") ? column.GetProperty("sequence").GetProperty("increment").GetInt64() : 0,
                 FormerNames = [.. column.Items("formerNames").Select(static former => former.GetString()!)],
@@ -44,6 +45,8 @@ internal sealed class TableSchema
             HasConstraints = table.Items("checks").Any() || table.Items("indexes").Any(static index => index.IsTrue("unique"))
                 || table.Items("columns").Any(static column => column.Has("sqlType") && DeclaredType.IsDefined(column.Text("sqlType"))),
         };
+
+        bool IsMaintained(JsonElement column) => column.Has("generatedAs") || column.Name("name") == region;
 
         ImmutableArray<int> PositionsOf(JsonElement item, string member) =>
             [.. item.Items(member).Select(column => Columns.IndexOf(Find(column.GetString()!)!))];

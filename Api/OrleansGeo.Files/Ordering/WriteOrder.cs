@@ -42,7 +42,7 @@ internal sealed class WriteOrder : IDisposable
         try
         {
             // Merges and increments create no parents.
-            if (!file.Table.SelfReferences.IsEmpty && options.Mode is "put" or "insert")
+            if (!file.Table.SelfReferences.IsEmpty && options.Mode is "upsert" or "put" or "insert")
             {
                 order.Plan(file, cancellation);
             }

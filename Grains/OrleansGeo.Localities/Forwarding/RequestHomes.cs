@@ -10,8 +10,9 @@ internal readonly record struct RequestHome(NodeId Node, string Region, RangeId 
 /// </summary>
 internal sealed class RequestHomes(GatewayServices core)
 {
+    /// <summary>An upsert with generated defaults stays here. Another node could not tell them from its given values.</summary>
     public RequestHome? OfWrite(TableInfo table, RowWrite write) =>
-        RowLayout.Of(table).IsReadBefore(write) ? Of(table, write.Key) : null;
+        RowLayout.Of(table).IsReadBefore(write) && write is not { Kind: WriteKind.Upsert, Sent: not null } ? Of(table, write.Key) : null;
 
     public RequestHome? OfRead(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound) =>
         bound is ReadBound.StrongRead && keys.Length is > 1 and <= GeoLimits.PageRowsMax && Of(table, keys[0]) is { } home

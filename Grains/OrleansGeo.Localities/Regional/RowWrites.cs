@@ -13,6 +13,9 @@ internal sealed class RowWrites(
     GatewayServices core, CatalogReader catalog, IdempotencyTable idempotency, PlannedRequests planned, RegionalWrites regional,
     IdempotencyLookup lookup)
 {
+    /// <summary>The code of the error for a write whose row does not exist.</summary>
+    public const string MissingCode = "row-not-found";
+
     /// <summary>The body hash of a request without an idempotency key.</summary>
     public static ImmutableArray<byte> EmptyBodyHash { get; } = [.. new byte[16]];
 
@@ -38,6 +41,11 @@ internal sealed class RowWrites(
     public async Task<GeoResult<WriteResult>> WriteAsync(
         RequestState scope, TableRef name, RowWrite write, string? idempotencyKey, int? position)
     {
+        if (write.Kind == WriteKind.Upsert && await Upserts.RequireVersionAsync(core, scope, [write]) is { } tooNew)
+        {
+            return scope.Fail<WriteResult>(tooNew);
+        }
+
         var (table, error) = await catalog.TableAsync(scope, name);
         if (table is not null && GeneratedDefaults.AreMissing(table.Info, write))
         {
@@ -49,10 +57,11 @@ internal sealed class RowWrites(
             return scope.Fail<WriteResult>(error!);
         }
 
-        return await (scope.ForwardedAs is { } forwarded
+        var result = await (scope.ForwardedAs is { } forwarded
             ? WriteAsync(scope, table.Info, write, forwarded, mayRepeat: true, isRepeated: false)
             : idempotencyKey is null ? WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false)
             : WriteOnceAsync(scope, name, table.Info, write, NameOf(name, table.Info, write, idempotencyKey, position ?? 0)));
+        return write.Kind == WriteKind.Upsert ? Upserts.WithRefusalOfNewRow(result, table.Info, write) : result;
     }
 
     /// <summary>Executes many writes, each on its own.</summary>
@@ -190,7 +199,7 @@ internal sealed class RowWrites(
             RefusalReason.Violation when RowViolation.Of(refused).ToError(table) is var error =>
                 error with { Facts = facts?.AddRange(error.Facts!) ?? error.Facts },
             RefusalReason.ForeignKey => ForeignKeyFault.ErrorOf(refused),
-            RefusalReason.Missing => new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key"),
+            RefusalReason.Missing => new(GeoErrorKind.NotFound, MissingCode, $"{table.Spec.Name} has no row with this key", "key"),
             RefusalReason.OutOfRange => TransactionRefusals.OutOfRange().WithState(SqlStates.NumericOutOfRange, table),
             RefusalReason.NotUnique => IndexErrors.Violation(table, refused.Index),
             RefusalReason.EntryTooLarge => TransactionRefusals.StoresTooMuch with { Field = null },

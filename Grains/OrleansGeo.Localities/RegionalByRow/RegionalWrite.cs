@@ -13,7 +13,8 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     public bool HasGeneratedKey { get; private init; }
 
     /// <summary>
-    /// The write changes columns from which the region is computed, and may leave out others. So the region also depends on the stored row.
+    /// The region is computed, and the write may change it without having all columns from which it is computed. So the region also depends
+    /// on the stored row.
     /// </summary>
     public bool DependsOnRow { get; private init; }
 
@@ -39,7 +40,10 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
             return RuleInUse(table);
         }
 
-        var (home, error) = HomeOf(layout, key, keyWrite, Given(regions, layout, write));
+        var isComputed = regions is { IsComputed: true, FollowsFromKey: false };
+        var (home, error) = isComputed && write.Kind == WriteKind.Upsert
+            ? ComputedHomeOf(layout, key, write, keyWrite)
+            : HomeOf(layout, key, keyWrite, Given(regions, layout, write));
         if ((error ?? CheckGiven(regions, write, key, home) ?? CheckOpen(regions, write.Kind, home)) is { } refused)
         {
             return refused;
@@ -49,9 +53,12 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
         {
             IsFixed = regions.FollowsFromKey,
             HasGeneratedKey = layout.IsKeyGeneratedFor(write),
-            DependsOnRow = regions is { IsComputed: true, FollowsFromKey: false }
-                && write.Kind is WriteKind.Merge or WriteKind.Increment
-                && write.Values.Any(value => regions.DependsOn(layout.PositionOf(value.Key))),
+            DependsOnRow = isComputed && write.Kind switch
+            {
+                WriteKind.Merge or WriteKind.Increment => write.Values.Any(value => regions.DependsOn(layout.PositionOf(value.Key))),
+                WriteKind.Upsert => home is null,
+                _ => false,
+            },
         };
         return null;
     }
@@ -72,13 +79,13 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
         ?? table.Partitions.First(partition => partition.TakesRows && table.OpenIn(partition.Region) == partition);
 
     /// <summary>
-    /// Adds the region to an insert that leaves it out although it is part of the key. A null region in a whole row counts as not given,
-    /// and is removed.
+    /// Adds the region to an insert that leaves it out although it is part of the key. A null region in a write that may create its row
+    /// counts as not given, and is removed.
     /// </summary>
     public static RowWrite Complete(TableInfo table, RowWrite write, TablePartition fallback)
     {
         var layout = RowLayout.Of(table);
-        if (write.Kind is WriteKind.Put or WriteKind.Insert && write.Values.Any(IsOpen))
+        if (write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Upsert && write.Values.Any(IsOpen))
         {
             write = write with { Values = write.Values.RemoveAll(value => IsOpen(value)) };
         }
@@ -120,6 +127,22 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
         return region.IsNull ? (null, null) : regions.PartitionIn(region.AsString());
     }
 
+    // An upsert has a home only if it gives all columns from which the region is computed. Their defaults do not count for an existing row.
+    private static (TablePartition? Home, GeoError? Error) ComputedHomeOf(
+        RowLayout layout, ImmutableArray<Datum> key, RowWrite upsert, KeyWrite mapped)
+    {
+        var regions = layout.Regions!;
+        int[] given = [.. layout.KeyPositions, .. upsert.GivenValues().Select(value => layout.PositionOf(value.Key))];
+        if (!regions.FollowsFrom(Array.FindAll(given, position => position != regions.Position)))
+        {
+            return (null, null);
+        }
+
+        // The mapped values are rounded to their types. Any row can stand for the stored one, because no other column counts.
+        var (row, _) = WriteRules.Result(mapped, RowCodec.Encode([]), int.MaxValue);
+        return regions.PartitionIn(regions.Compute(layout.Decode(key.AsSpan(), row))!);
+    }
+
     // A caller that writes back a row it has read also sends the computed region. Accept the region while it is correct.
     private static GeoError? CheckGiven(RowRegions regions, RowWrite write, ImmutableArray<Datum> key, TablePartition? home)
     {
@@ -129,7 +152,7 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
         }
 
         var given = write.Values.FirstOrDefault(value => value.Key == regions.Name).Value;
-        var region = home?.Region ?? regions.Compute(key, write);
+        var region = home?.Region ?? regions.Compute(key, write with { Values = write.GivenValues() });
         return given.IsNull || given.AsString() == region ? null : regions.NotComputed(region);
     }
 

@@ -94,7 +94,7 @@ internal sealed class GroupedWrites(GatewayServices core, PlannedRequests planne
             { Result: { } result } => rows.Select((row, i) => (row.Position, (TransactionWritten?)result.Writes[i])),
             { Error.Kind: GeoErrorKind.OutcomeUnknown } => rows.Select(static row => (row.Position, (TransactionWritten?)null)),
             { Error: { Kind: GeoErrorKind.AlreadyExists or GeoErrorKind.TooLarge } or { Code: RowReferences.ViolationCode } }
-                or { Error.Code: TriggerErrors.Code }
+                or { Error.Code: TriggerErrors.Code or RowWrites.MissingCode }
                 when rows.Length >= HalvedRowsMin =>
                 await WriteAllAsync(scope, [group with { Rows = rows[..half] }, group with { Rows = rows[half..] }]),
             _ => [],

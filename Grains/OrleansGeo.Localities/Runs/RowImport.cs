@@ -24,6 +24,7 @@ internal sealed class RowImport(
 
     // A row that is not decided has an error if its run has failed, and none if it is left to a single write.
     private readonly bool[] _isDecided = new bool[request.Writes.Length];
+    private readonly bool[] _beginsCountedRun = new bool[request.Writes.Length];
     private readonly GeoError?[] _errors = new GeoError?[request.Writes.Length];
     private ImportRows _batch = null!;
     private SortedBatch _sorted = SortedBatch.Empty;
@@ -46,6 +47,11 @@ internal sealed class RowImport(
 
     public async Task<GeoResult<ImportedRows>> RunAsync(RequestState scope)
     {
+        if (await Upserts.RequireVersionAsync(core, scope, request.Writes) is { } tooNew)
+        {
+            return scope.Fail<ImportedRows>(tooNew);
+        }
+
         var (table, error) = await catalog.TableAsync(scope, request.Table);
         (var writes, error) = table is null ? (request.Writes, error)
             : await core.Defaults.CompleteBatchAsync(scope, table.Info, request.Writes);
@@ -203,19 +209,23 @@ internal sealed class RowImport(
     // After a change of the schema, the runs that were counted before are answered again.
     private void Count(RequestState scope, ReadOnlySpan<int> positions, RunResult result)
     {
-        if (result.IsDeclined || _isDecided[positions[0]])
+        if (result.IsDeclined || _beginsCountedRun[positions[0]])
         {
             return;
         }
 
+        _beginsCountedRun[positions[0]] = true;
         foreach (var position in positions)
         {
             _isDecided[position] = true;
         }
 
+        // An upsert that the range could not execute alone is left to a group or a single write, like a row that is declined.
         foreach (var kept in result.Kept)
         {
-            _errors[positions[kept.Position]] = RowWrites.Refusal(Table, new(0, RefusalReason.Exists, kept.Version));
+            var position = positions[kept.Position];
+            _isDecided[position] = _batch.Writes[position].Kind != WriteKind.Upsert;
+            _errors[position] = _isDecided[position] ? RowWrites.Refusal(Table, new(0, RefusalReason.Exists, kept.Version)) : null;
         }
 
         _created += result.Created;
@@ -228,8 +238,9 @@ internal sealed class RowImport(
     // Returns the positions of the rows whose groups have an unknown outcome.
     private async Task<HashSet<int>> WriteGroupsAsync(RequestState scope)
     {
-        var (table, others, open) = (Table, Undecided(), new HashSet<int>());
-        if (others.Length < 2 || core.View.Version < ClusterVersion.TaggedFields || !NeedsTransactions(table))
+        var (table, layout, others, open) = (Table, RowLayout.Of(Table), Undecided(), new HashSet<int>());
+        if (others.Length < 2 || core.View.Version < ClusterVersion.TaggedFields
+            || !(NeedsTransactions(table) || Array.Exists(others, one => layout.Constraints.NeedsStoredRow(_batch.Writes[one]))))
         {
             return open;
         }

@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 /// The writes of a batch that runs can write, in the order of their keys. The order and the name depend only on the request, so they are
 /// the same when it is repeated after its table was changed. Pure.
 /// </summary>
-/// <param name="Rows">The writes. One whose values the table does not accept now has none.</param>
+/// <param name="Rows">The writes. One that no run can write now has no value.</param>
 /// <param name="Positions">The position of each of them in the batch.</param>
 /// <param name="Name">The request id and the body hash of all runs.</param>
 internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName Name)
@@ -15,7 +15,7 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
     /// <summary>A batch without such writes.</summary>
     public static SortedBatch Empty { get; } = new([], [], RequestName.None);
 
-    /// <summary>Maps and sorts the writes. Empty if the batch has a key twice, or other writes than plain puts and inserts.</summary>
+    /// <summary>Maps and sorts the writes. Empty if the batch has a key twice, or a write that is not plain.</summary>
     /// <param name="table">The table; not regional by row.</param>
     /// <param name="database">The database that the request names.</param>
     /// <param name="writes">The batch.</param>
@@ -52,18 +52,24 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
         return !isSorted && rows.Skip(1).Where((row, i) => row.Key == rows[i].Key).Any() ? Empty : new(rows, positions, name);
     }
 
-    /// <summary>True for a put or an insert without a precondition.</summary>
+    /// <summary>True for a put, insert or upsert without a precondition.</summary>
     public static bool IsPlain(RowWrite write) => write is
     {
-        Kind: WriteKind.Put or WriteKind.Insert,
+        Kind: WriteKind.Put or WriteKind.Insert or WriteKind.Upsert,
         Precondition: { IfExists: false, IfAbsent: false, IfMatch.IsEmpty: true, IfNoneMatch.IsEmpty: true },
     };
 
     // Null if the key is invalid.
     private static KeyWrite? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> id) =>
-        RowMapper.TryMap(table, write, id, out var key, out var mapped) is null ? mapped
+        RowMapper.TryMap(table, write, id, out var key, out var mapped) is null ? ForRange(table, write, mapped)
         : RowMapper.TryKey(table, key, out var stored) is null ? KeyWrite.Nothing(stored)
         : null;
+
+    // A range cannot test a check or compute a generated column. If an upsert needs that for an existing row, the run only creates rows.
+    private static KeyWrite ForRange(TableInfo table, RowWrite write, KeyWrite mapped) =>
+        mapped.Kind is WriteKind.Put or WriteKind.Insert || !RowLayout.Of(table).Constraints.NeedsStoredRow(write) ? mapped
+        : mapped.Kind == WriteKind.Upsert ? UpsertMapper.InsertOf(mapped)
+        : KeyWrite.Nothing(mapped.Key);
 
     private static ImmutableArray<byte> HashOf(long table, ImmutableArray<RowWrite> writes, int rows)
     {

@@ -47,7 +47,8 @@ internal static class TransactionMapper
             one is TransactionCondition.Field { Condition: { IsGroup: true } group } ? Math.Max(1, group.Comparisons().Count()) : 1);
         return reads + conditions + writes == 0
             ? new(GeoErrorKind.Invalid, "empty-transaction", "the transaction has no reads, conditions or writes", "writes")
-            : TooMany("reads", reads) ?? TooMany("conditions", conditions) ?? TooMany("writes", writes);
+            : TooMany("reads", reads) ?? TooMany("conditions", conditions) ?? TooMany("writes", writes)
+                ?? Upserts.RefuseIn(transaction.Writes);
     }
 
     /// <summary>Maps a transaction. Returns null, or an error whose field names the invalid step.</summary>

@@ -90,7 +90,8 @@ internal sealed class TriggeredWriter(
         WriteKind.Delete => new(table, TriggerEvent.Delete, []),
         WriteKind.Put when exists => new(table, TriggerEvent.Update, [.. RowLayout.Of(table).ValuePositions]),
         WriteKind.Put or WriteKind.Insert => new(table, TriggerEvent.Insert, []),
-        _ => new(table, TriggerEvent.Update, [.. write.Values.Select(value => table.IndexOf(value.Key))]),
+        WriteKind.Upsert when !exists => new(table, TriggerEvent.Insert, []),
+        _ => new(table, TriggerEvent.Update, [.. write.GivenValues().Select(value => table.IndexOf(value.Key))]),
     };
 
     private static Datum[]? Decode(RowLocations row, FoundValue? stored) =>

@@ -76,7 +76,7 @@ internal sealed class RowRequestUse(GatewayServices core)
                 case var _ when !HasForeignKeys(table):
                     used.AddInsert(table);
                     break;
-                case WriteKind.Put:
+                case WriteKind.Put or WriteKind.Upsert:
                     used.AddInsert(table);
                     var key = table.Spec.PrimaryKey.Select(table.IndexOf);
                     used.AddUpdate(table, Enumerable.Range(0, table.Spec.Columns.Length).Except(key));

@@ -74,14 +74,14 @@ internal static class RangeCommand
         into.WriteOptional(value);
     }
 
-    /// <summary>Adds the value of a put or insert, or a tombstone when it has none.</summary>
-    public static void AddOperation(CodecWriter into, KeyWrite write)
+    /// <summary>Adds a row of a run, or a tombstone when the row is empty.</summary>
+    public static void AddRow(CodecWriter into, Key key, ReadOnlySpan<byte> row)
     {
-        into.WriteKey(write.Key);
-        into.WriteBool(!write.Value.IsEmpty);
-        if (!write.Value.IsEmpty)
+        into.WriteKey(key);
+        into.WriteBool(!row.IsEmpty);
+        if (!row.IsEmpty)
         {
-            into.WriteBytes(write.Value.Span);
+            into.WriteBytes(row);
         }
     }
 

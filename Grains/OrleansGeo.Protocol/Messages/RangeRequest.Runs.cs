@@ -3,7 +3,7 @@ namespace OrleansGeo.Protocol;
 /// <summary>
 /// Makes a <see cref="RangeOperation.Write"/> a run: puts and inserts without preconditions, in ascending order of their keys. The range of
 /// the first key takes as many rows as suits it, at least one, and decides about each of them on its own. See docs/adr/0032. From
-/// <see cref="ClusterVersion.TaggedFields"/>.
+/// <see cref="ClusterVersion.TaggedFields"/>; from <see cref="ClusterVersion.Fourth"/> also with upserts and merges.
 /// </summary>
 /// <param name="KeepsAbove">A key is not written if it has a version above this timestamp, even a deletion.</param>
 /// <param name="NeedsNewKeys">The range declines the rows if one of their keys has a version.</param>

@@ -178,9 +178,9 @@ internal abstract partial record RangeOperation
 }
 
 /// <summary>The write of one key.</summary>
-/// <param name="Kind">Put, insert, merge or delete.</param>
+/// <param name="Kind">The kind of the write.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Value">The encoded row; for a merge the encoded patch (RowPatch); empty for a delete.</param>
+/// <param name="Value">The encoded row, <see cref="RowPatch"/> or <see cref="RowUpsert"/>; empty for a delete.</param>
 /// <param name="Precondition">The condition for the whole write.</param>
 [Encoded]
 internal sealed record KeyWrite(

@@ -49,6 +49,9 @@ internal static class WriteRules
                 }
 
                 return patched.Length > bytesMax ? (null, RefusalReason.TooLarge) : (patched, null);
+            case WriteKind.Upsert:
+                var row = RowUpsert.Decode(write.Value).ApplyTo(existing);
+                return row.Length > bytesMax ? (null, RefusalReason.TooLarge) : (row, null);
             default:
                 return write.Value.IsEmpty ? (null, null)
                     : write.Value.Length > bytesMax ? (null, RefusalReason.TooLarge) : (write.Value.ToArray(), null);

@@ -22,7 +22,7 @@ internal static class FormerRegionRule
         }
 
         var (before, changed) = (RowLayout.Of(then).Regions!, write.Values.Select(value => table.IndexOf(value.Key)));
-        return write.Kind is WriteKind.Put or WriteKind.Insert || changed.Where(static position => position >= 0)
+        return write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Upsert || changed.Where(static position => position >= 0)
             .Select(position => then.ColumnIds.IndexOf(table.ColumnIds[position]))
             .Any(position => position == before.Position || before.DependsOn(position));
     }

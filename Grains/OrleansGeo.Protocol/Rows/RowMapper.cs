@@ -23,7 +23,14 @@ internal static class RowMapper
     /// <param name="key">The row's key with defaults.</param>
     /// <param name="mapped">The write for the range.</param>
     public static GeoError? TryMap(
-        TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped)
+        TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped) =>
+        write.Kind == WriteKind.Upsert
+            ? UpsertMapper.TryMap(table, write, requestId, out key, out mapped)
+            : TryMapAs(write.Kind, table, write, requestId, out key, out mapped);
+
+    /// <summary>Does the same, with the kind of the write for the range. Only that of an upsert differs from the user's kind.</summary>
+    public static GeoError? TryMapAs(
+        WriteKind kind, TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped)
     {
         mapped = null!;
         var layout = RowLayout.Of(table);
@@ -37,14 +44,14 @@ internal static class RowMapper
             return tooLong;
         }
 
-        if (ByPosition(layout, write, key, out var values, out var given) is { } badColumn)
+        if (ByPosition(layout, kind, write, key, out var values, out var given) is { } badColumn)
         {
             return badColumn;
         }
 
         byte[] bytes;
         GeoError? error = null;
-        switch (write.Kind)
+        switch (kind)
         {
             case WriteKind.Delete:
                 bytes = [];
@@ -59,10 +66,11 @@ internal static class RowMapper
                 error = TryValue(layout, write, values, given, requestId, out bytes);
                 break;
             default:
-                return new(GeoErrorKind.Invalid, "unknown-write", "a write must be a put, insert, merge, delete or increment", "kind");
+                return new(
+                    GeoErrorKind.Invalid, "unknown-write", "a write must be a put, insert, upsert, merge, delete or increment", "kind");
         }
 
-        mapped = new(write.Kind, rowKey, bytes, write.Precondition);
+        mapped = new(kind, rowKey, bytes, write.Precondition);
         return error ?? RowLimit.Check(table, bytes.Length);
     }
 
@@ -111,8 +119,9 @@ internal static class RowMapper
     public static GeoError NullError(TableInfo table, string column) =>
         ConstraintFacts.NullIn(table, column, NullNotAllowed, $"the column {column} must not be null");
 
-    /// <summary>True if a merge combines this value with the stored one, instead of replacing it.</summary>
-    public static bool IsJsonPatch(Datum value) => value.Type == DatumType.Json && value.AsJson().AsSpan().TrimStart().StartsWith('{');
+    /// <summary>True if a write combines this value with the stored one, instead of replacing it.</summary>
+    public static bool IsJsonPatch(RowWrite write, Datum value) =>
+        write.Kind == WriteKind.Merge && value.Type == DatumType.Json && value.AsJson().AsSpan().TrimStart().StartsWith('{');
 
     /// <summary>Converts a key to its stored form. Returns null when the key is valid.</summary>
     public static GeoError? TryKey(TableInfo table, ImmutableArray<Datum> key, out Key rowKey)
@@ -276,7 +285,8 @@ internal static class RowMapper
         return null;
     }
 
-    private static GeoError? ByPosition(RowLayout layout, RowWrite write, ImmutableArray<Datum> key, out Datum[] values, out bool[] given)
+    private static GeoError? ByPosition(
+        RowLayout layout, WriteKind kind, RowWrite write, ImmutableArray<Datum> key, out Datum[] values, out bool[] given)
     {
         values = new Datum[layout.Table.Spec.Columns.Length];
         given = new bool[values.Length];
@@ -289,7 +299,7 @@ internal static class RowMapper
             }
 
             // A client may write back a row that it has read or exported.
-            if (layout.IsGenerated(position) && write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Merge)
+            if (layout.IsGenerated(position) && kind is WriteKind.Put or WriteKind.Insert or WriteKind.Merge)
             {
                 continue;
             }
@@ -314,7 +324,7 @@ internal static class RowMapper
                 return refused;
             }
 
-            if (write.Kind == WriteKind.Delete && inKey < 0)
+            if (kind == WriteKind.Delete && inKey < 0)
             {
                 return new(GeoErrorKind.Invalid, "delete-with-values", "a delete cannot have column values", name);
             }
@@ -323,7 +333,7 @@ internal static class RowMapper
         for (var i = 0; i < key.Length; i++)
         {
             values[layout.KeyPositions[i]] = key[i];
-            if (write.Kind is WriteKind.Put or WriteKind.Insert && CheckNew(layout, write, layout.KeyPositions[i], key[i]) is { } refused)
+            if (kind is WriteKind.Put or WriteKind.Insert && CheckNew(layout, write, layout.KeyPositions[i], key[i]) is { } refused)
             {
                 return refused;
             }
@@ -401,7 +411,7 @@ internal static class RowMapper
             }
 
             var (value, missing) = (values[position], layout.Missing(position));
-            var isMerge = IsJsonPatch(value);
+            var isMerge = IsJsonPatch(write, value);
             var action = isMerge ? PatchAction.MergeJson
                 : !value.IsNull ? PatchAction.Set
                 : missing.IsNull ? PatchAction.Clear : PatchAction.StoreNull;

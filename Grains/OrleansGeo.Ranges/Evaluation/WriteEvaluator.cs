@@ -98,8 +98,8 @@ internal sealed class WriteEvaluator(
             return new NextStep.AwaitBound(write, pending.Timestamp);
         }
 
-        pending.RunResult = run.Decide(pending.Timestamp);
-        return new NextStep.Propose(run.CommandOf(pending.RunResult, data.Rows.Scratch));
+        (pending.RunResult, var command) = run.Decide(pending.Timestamp, data.Rows.Scratch);
+        return new NextStep.Propose(command);
     }
 
     // Evaluates a write again at its timestamp. Returns false if it has to wait for a new bound. The gateway decides about expired rows

@@ -83,6 +83,7 @@ internal static class PlantedBugs
         new("drafts.reuses-counter", Scenario.Loads, 2),
         new("rewrites.skips-own-rows", Scenario.Loads, 20),
         new(Storage.RocksDb.BulkBuffer.BugKeepsReplaced, Scenario.Loads, 4),
+        new(Protocol.RowUpsert.BugResetsOtherColumns, Scenario.Upserts),
         new("clock.trusts-own-wall-clock", Scenario.Swarm),
         new("entries.have-no-limit", Scenario.Swarm),
         new("snapshots.refused-keeps-turn", Scenario.Swarm, 24),

@@ -184,13 +184,18 @@ internal sealed class Scenario
             .. new SortedFiles().Events,
         ]);
 
+    /// <summary>Imports of some columns beside the features that disturb ranges and nodes.</summary>
+    public static Scenario Upserts { get; } = OfTables(
+        "upserts", "some columns of rows are imported while others are incremented, and ranges and nodes change", SwarmFeatures.DrawUpserts,
+        [.. new PartialImports().Events]);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads, Upserts,
     ];
 
     /// <summary>Its name on the command line.</summary>

@@ -12,13 +12,16 @@ internal abstract class BulkFeature : SwarmFeature
     /// <summary>Chooses the locality of the table.</summary>
     protected virtual TableLocality DrawLocality() => new TableLocality.Regional();
 
+    /// <summary>Changes the definition of the table before it is created.</summary>
+    protected virtual TableSpec Adapt(TableSpec table) => table;
+
     public override async Task SetUpAsync()
     {
         var (region, text) = (Run.Regions[0], DatumType.String);
-        var spec = new TableSpec(Table.Table, [new("k", text), new("v", text), new("n", text)], ["k"], DrawLocality())
+        var spec = Adapt(new(Table.Table, [new("k", text), new("v", text), new("n", text)], ["k"], DrawLocality())
         {
             Indexes = Indexes,
-        };
+        });
         await MustAsync((store, options) => store.CreateDatabaseAsync(new(Table.Database, region, [region]), options, default));
         await MustAsync((store, options) => store.CreateTableAsync(Table.Database, spec, options, default));
     }

@@ -23,6 +23,12 @@ internal abstract class SwarmFeature
     public virtual double Chance => 0.25;
 
     /// <summary>
+    /// The lowest seed of the swarm that can draw the feature. A feature changes every run that draws it. So one whose first seed is above
+    /// all kept seeds, and those of planted bugs, leaves them as they were recorded.
+    /// </summary>
+    public virtual ulong FirstSeed => 0;
+
+    /// <summary>
     /// Counters that many seeds must raise, which shows that the feature does its work (see <see cref="SimWorld.Count"/>).
     /// </summary>
     public virtual IEnumerable<string> Events => [];

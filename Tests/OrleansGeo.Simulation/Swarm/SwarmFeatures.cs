@@ -24,14 +24,15 @@ internal static class SwarmFeatures
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new CrossedWaits(), new DatabaseSettings(),
         new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
-        new SortedFiles(), new LateUpgrade(), new Settling(),
+        new SortedFiles(), new PartialImports(), new LateUpgrade(), new Settling(),
     ];
 
-    /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>
-    public static IEnumerable<string> Events => Create().SelectMany(static feature => feature.Events.Prepend(feature.Name));
+    /// <summary>The counters that many seeds must raise: each feature that all seeds can draw was drawn, and did its work.</summary>
+    public static IEnumerable<string> Events =>
+        Create().Where(static feature => feature.FirstSeed == 0).SelectMany(static feature => feature.Events.Prepend(feature.Name));
 
     /// <summary>The options of a seed.</summary>
-    public static SimRunOptions Draw(ulong seed) => Draw(seed, static feature => feature.Chance);
+    public static SimRunOptions Draw(ulong seed) => Draw(seed, feature => seed >= feature.FirstSeed ? feature.Chance : 0);
 
     /// <summary>The options of a seed that always has <see cref="HotCounters"/>, and no other tables of a feature.</summary>
     public static SimRunOptions DrawHotRows(ulong seed) => Draw(seed, static feature => feature switch
@@ -49,6 +50,15 @@ internal static class SwarmFeatures
         LargeRows or LongOutages or Witnesses => 0.25,
         ShortRetention or RangeChanges or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DeadNodes
             or JoiningNodes or DividedTransactions or HeavyRows or LostCleanups or LateUpgrade or Settling => feature.Chance,
+        _ => 0,
+    });
+
+    /// <summary>The options of a seed with <see cref="PartialImports"/>, beside features that disturb ranges and nodes.</summary>
+    public static SimRunOptions DrawUpserts(ulong seed) => Draw(seed, static feature => feature switch
+    {
+        PartialImports => 1,
+        ShortRetention or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DeadNodes or JoiningNodes
+            or DividedTransactions or LostCleanups or ComparedReplicas or LateUpgrade or Settling => feature.Chance,
         _ => 0,
     });
 

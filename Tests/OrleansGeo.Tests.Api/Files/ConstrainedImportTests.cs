@@ -26,10 +26,10 @@ public sealed class ConstrainedImportTests(FileCluster cluster) : IClassFixture<
     {
         var table = await cluster.CreateAsync("id serial PRIMARY KEY, v text");
         var path = FileCluster.PathOf(table);
-        Assert.Empty(await NotesAsync(path, "id\n50\n", "dryRun=true"));
+        Assert.Empty(await NotesAsync(path, "id,v\n50,a\n", "dryRun=true"));
         var notes = await NotesAsync(path, "id,v\n,a\n1,b\n9,c\n", "mode=insert");
         Assert.Contains("continues after 9,", Assert.Single(notes), StringComparison.Ordinal);
-        Assert.Empty(await NotesAsync(path, "id\n3\n"));
+        Assert.Empty(await NotesAsync(path, "id,v\n3,d\n"));
         await cluster.RunAsync($"INSERT INTO {table} DEFAULT VALUES");
         Assert.Equal(["1", "3", "9", "10", "11"], await cluster.QueryAsync($"SELECT id FROM {table} ORDER BY id"));
         (await cluster.Api.SendAsync("POST", $"{path}/columns/v/sequence:advance", """{"past":1}"""))

@@ -76,8 +76,8 @@ public sealed class ImportEndpointTests
         Assert.Equal((1, 0, 0, 0), reply.Counts());
         Assert.Equal("""[{"Zip_Code":"007","Price":"1.50"}]""", reply.Json.GetProperty("preview").GetRawText());
         Assert.Equal(
-            """{"state":"proposed","columns":[{"name":"Zip_Code","type":"string","source":"Zip Code"},"""
-            + """{"name":"Price","type":"decimal","source":"Price"}],"primaryKey":["Zip_Code"]}""",
+            """{"state":"proposed","columns":[{"name":"Zip_Code","type":"string","source":"Zip Code","rowsWithout":0,"required":true},"""
+            + """{"name":"Price","type":"decimal","source":"Price","rowsWithout":0,"required":false}],"primaryKey":["Zip_Code"]}""",
             reply.Json.GetProperty("table").GetRawText());
         (await api.SendAsync("GET", $"{FileApi.Tables}/new")).Is(404);
         (await api.ImportAsync("new", Text, "dryRun=true&create=true")).Is(200);

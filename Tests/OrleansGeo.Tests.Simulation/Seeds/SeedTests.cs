@@ -46,6 +46,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("swarm", 1, 120),
         ("hot-rows", 1, 40),
         ("loads", 1, 24),
+        ("upserts", 1, 40),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];

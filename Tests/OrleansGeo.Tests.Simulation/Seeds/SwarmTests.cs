@@ -11,7 +11,8 @@ public sealed class SwarmTests
     {
         var classes = typeof(SwarmFeature).Assembly.GetTypes()
             .Where(static type => type.IsSubclassOf(typeof(SwarmFeature)) && !type.IsAbstract).Select(static type => type.Name);
-        var drawn = Enumerable.Range(1, 200).SelectMany(static seed => SwarmFeatures.Draw((ulong)seed).Features.AsEnumerable());
+        var first = SwarmFeatures.Create().Max(static feature => feature.FirstSeed);
+        var drawn = Enumerable.Range(1, 200).SelectMany(seed => SwarmFeatures.Draw(first + (ulong)seed).Features.AsEnumerable());
         Assert.Empty(classes.Except(drawn.Select(static feature => feature.Name)));
     }
 

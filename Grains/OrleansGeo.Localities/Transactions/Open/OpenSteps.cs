@@ -145,6 +145,11 @@ internal sealed class OpenSteps(
                 : OpenTransactionErrors.TooMany("writes", "the step has too many writes", GeoLimits.TransactionStepsMax));
         }
 
+        if (Upserts.RefuseIn(given) is { } upsert)
+        {
+            return Fail(scope, upsert);
+        }
+
         (given, var incomplete) = await core.Defaults.CompleteStepAsync(scope, transaction.Database, given);
         if (incomplete is not null)
         {

@@ -31,9 +31,9 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <summary>True if its key has one of the <see cref="RandomColumns"/>.</summary>
     public bool HasRandomKey => RowLayout.Of(Row.Table).KeyPositions.AsSpan().ContainsAny(RandomColumns.AsSpan());
 
-    /// <summary>True for a put or insert that is allowed if there is no row.</summary>
-    public bool NeedsNoRow =>
-        Write is { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } };
+    /// <summary>True for a write that is allowed if there is no row, and whose place is then known.</summary>
+    public bool NeedsNoRow => Write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Upsert
+        && Write.Precondition is { IfExists: false, IfMatch.IsEmpty: true } && Regional is not { DependsOnRow: true };
 
     /// <summary>True if the checks or the index entries of the resulting row can take milliseconds.</summary>
     public bool IsCostly => RowLayout.Of(Row.Table) is var layout && (layout.Constraints.IsResultCostly(Write) || layout.HasCostlyIndexes);

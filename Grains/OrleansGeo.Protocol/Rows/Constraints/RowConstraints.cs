@@ -178,7 +178,7 @@ internal sealed class RowConstraints
 
     /// <summary>True if it depends on the stored row whether a write is allowed, or what it stores.</summary>
     public bool NeedsStoredRow(RowWrite write) =>
-        !IsEmpty && write.Kind is WriteKind.Merge or WriteKind.Increment && NeedsStoredRow(ChangesOf(write));
+        !IsEmpty && KeepsColumns(write.Kind) && NeedsStoredRow(ChangesOf(write)) && !UpsertMapper.IsWholeRow(_layout, write);
 
     /// <summary>Tests the row that results from a write, and rounds its sums and computes its generated columns.</summary>
     /// <param name="key">The key of the row.</param>
@@ -186,7 +186,7 @@ internal sealed class RowConstraints
     /// <param name="result">The encoded row after the write; null if it is deleted.</param>
     public RowViolation? TestResult(ImmutableArray<Datum> key, KeyWrite write, ref byte[]? result)
     {
-        if (IsEmpty || write.Kind is not (WriteKind.Merge or WriteKind.Increment) || PlantedBug.Is(BugSkipsResults)
+        if (IsEmpty || !KeepsColumns(write.Kind) || PlantedBug.Is(BugSkipsResults)
             || (ChangesOf(write) is var changes && !NeedsStoredRow(changes)))
         {
             return null;
@@ -214,7 +214,9 @@ internal sealed class RowConstraints
     }
 
     /// <summary>True if <see cref="TestResult"/> can take milliseconds for a write.</summary>
-    public bool IsResultCostly(KeyWrite write) => AreCostly && write.Kind is WriteKind.Merge or WriteKind.Increment;
+    public bool IsResultCostly(KeyWrite write) => AreCostly && KeepsColumns(write.Kind);
+
+    private static bool KeepsColumns(WriteKind kind) => kind is WriteKind.Merge or WriteKind.Increment or WriteKind.Upsert;
 
     private static bool IsTouched(CompiledCheck check, Change[] changes) =>
         Array.Exists(check.Positions, position => changes[position] != Change.None);
@@ -234,13 +236,13 @@ internal sealed class RowConstraints
     private Change[] ChangesOf(RowWrite write)
     {
         var changes = new Change[_hasLimits.Length];
-        foreach (var (name, value) in write.Values)
+        foreach (var (name, value) in write.GivenValues())
         {
             if (_layout.PositionOf(name) is >= 0 and var position && !_layout.KeyPositions.Contains(position)
                 && !_layout.IsGenerated(position))
             {
                 changes[position] = write.Kind == WriteKind.Increment ? SumOf(position, BoundedSummand(position, value) is not null)
-                    : RowMapper.IsJsonPatch(value) ? Change.FromStored : Change.Given;
+                    : RowMapper.IsJsonPatch(write, value) ? Change.FromStored : Change.Given;
             }
         }
 
@@ -250,6 +252,12 @@ internal sealed class RowConstraints
     private Change[] ChangesOf(KeyWrite write)
     {
         var changes = new Change[_hasLimits.Length];
+        if (write.Kind == WriteKind.Upsert)
+        {
+            Array.ForEach(RowUpsert.Decode(write.Value).ChangedIds, id => changes[_layout.Table.ColumnIds.IndexOf(id)] = Change.Given);
+            return WithGenerated(changes);
+        }
+
         foreach (var patch in RowPatch.Decode(write.Value.Span))
         {
             var position = _layout.Table.ColumnIds.IndexOf(patch.ColumnId);

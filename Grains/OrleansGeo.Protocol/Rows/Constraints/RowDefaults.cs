@@ -66,8 +66,8 @@ internal sealed class RowDefaults
 
     /// <summary>Returns the positions of the columns whose values must be generated for a write.</summary>
     public int[] MissingIn(RowWrite write) =>
-        IsEmpty || write.Kind is not (WriteKind.Put or WriteKind.Insert) || write.Key.Length != _layout.KeyPositions.Length
-            ? [] : Find(write);
+        IsEmpty || write.Kind is not (WriteKind.Put or WriteKind.Insert or WriteKind.Upsert)
+            || write.Key.Length != _layout.KeyPositions.Length ? [] : Find(write);
 
     /// <summary>
     /// True if every attempt of a request must generate the same value for a column: the value decides where the outcome of the request is

@@ -51,7 +51,7 @@ internal sealed class RowReferences
         WriteKind.Insert => IsChild,
 
         // The key of the row stays the same. Other referenced columns have an index.
-        WriteKind.Put => IsChild || (IsParent && !_layout.Indexes.IsEmpty),
+        WriteKind.Put or WriteKind.Upsert => IsChild || (IsParent && !_layout.Indexes.IsEmpty),
         _ => write.Values.Any(value => _layout.PositionOf(value.Key) is >= 0 and var position && AffectsKeys(position)),
     };
 

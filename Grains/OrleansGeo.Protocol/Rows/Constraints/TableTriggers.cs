@@ -16,12 +16,12 @@ internal static class TableTriggers
         return false;
     }
 
-    /// <summary>Only the stored row tells whether a put is an insert or an update.</summary>
+    /// <summary>Only the stored row tells whether a put or upsert is an insert or an update.</summary>
     public static bool HasTriggersFor(this TableInfo table, WriteKind kind) => kind switch
     {
         WriteKind.Insert => table.HasTriggersFor(TriggerEvent.Insert),
         WriteKind.Delete => table.HasTriggersFor(TriggerEvent.Delete),
-        WriteKind.Put => table.HasTriggersFor(TriggerEvent.Insert) || table.HasTriggersFor(TriggerEvent.Update),
+        WriteKind.Put or WriteKind.Upsert => table.HasTriggersFor(TriggerEvent.Insert) || table.HasTriggersFor(TriggerEvent.Update),
         _ => table.HasTriggersFor(TriggerEvent.Update),
     };
 }

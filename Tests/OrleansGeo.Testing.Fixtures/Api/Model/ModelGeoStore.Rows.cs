@@ -170,8 +170,7 @@ public sealed partial class ModelGeoStore
         {
             var value = table.IsKey(column.Name) ? key[table.Spec.PrimaryKey.IndexOf(column.Name)]
                 : given.TryGetValue(column.Name, out var set) ? set
-                : write.Kind is WriteKind.Merge or WriteKind.Increment || (before is not null && IsRegion(table, column))
-                    ? before![column.Name]
+                : before is not null && (write.Kind != WriteKind.Put || IsRegion(table, column)) ? before[column.Name]
                 : DefaultOf(table, column);
             if (!value.IsNull)
             {
