@@ -27,8 +27,11 @@ internal static class BodyCheck
             .Where(call => Overloads.IsUnsupported(call.Name) && !RoutineBinder.Find(call, catalog, catalog.Path).Any())
             .Select(static call => Alternatives.Refusal($"the function {call.Name}"));
         return code.Statements.Select(static sql => sql.Refusal).OfType<SqlException>().Concat(missing)
-            .Select(static refusal => $"a call can fail: {refusal.Message}").Distinct(StringComparer.Ordinal);
+            .Select(static refusal => NoticeOf(refusal.Message)).Distinct(StringComparer.Ordinal);
     }
+
+    /// <summary>Returns the notice for a reason why a call can fail.</summary>
+    public static string NoticeOf(string reason) => $"a call can fail: {reason}";
 
     private static void At(RoutineSyntax routine, Action check)
     {

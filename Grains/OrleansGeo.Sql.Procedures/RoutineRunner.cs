@@ -50,16 +50,7 @@ internal static class RoutineRunner
             }
         }
 
-        frame.Define(code.Given.Last(static one => one.Name == CodeParser.ResultName), call.Result);
-        frame.SetFound(false);
-        foreach (var variable in code.Given)
-        {
-            if (call.TriggerVariables?.GetValueOrDefault(variable.Name) is { } given)
-            {
-                frame.Define(variable, given.Type, given.Value);
-            }
-        }
-
+        frame.DefineImplicit(call);
         var sql = new SqlSteps(host, frame);
         using var cursors = sql.Cursors;
         var result = new CallResult(call, code, sql);

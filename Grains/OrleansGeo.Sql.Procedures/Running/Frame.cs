@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Procedures;
 
@@ -17,6 +18,20 @@ internal sealed class Frame(Code code, CodeState state) : IDisposable
         Hold(value.Bytes - _slots[variable.Slot].Value.Bytes);
         state.Context.WorkBytes += value.Bytes;
         _slots[variable.Slot] = new(type, value);
+    }
+
+    /// <summary>Defines the variables that a call has beside its parameters: its result, FOUND, and those of a trigger.</summary>
+    public void DefineImplicit(BoundRoutine call)
+    {
+        Define(code.Given.Last(static one => one.Name == CodeParser.ResultName), call.Result);
+        SetFound(false);
+        foreach (var variable in code.Given)
+        {
+            if (call.TriggerVariables?.GetValueOrDefault(variable.Name) is { } given)
+            {
+                Define(variable, given.Type, given.Value);
+            }
+        }
     }
 
     /// <summary>Counts further memory of the call, or releases it.</summary>

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Procedures;
@@ -14,13 +15,25 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
 
     public CursorSteps Cursors => field ??= new(this);
 
+    /// <summary>Binds the type in a declaration.</summary>
+    public static SqlType TypeOfVariable(DeclaredType declared, ISqlCatalog catalog)
+    {
+        var type = DeclaredTypes.Bind(declared, catalog);
+        if (DeclaredTypes.IsPolymorphic(type) || type == SqlType.Void)
+        {
+            throw SqlException.Unsupported($"a variable of the type {declared.Text}");
+        }
+
+        return type;
+    }
+
     /// <summary>Gives variables their types and their first values.</summary>
     public async ValueTask DeclareAsync(ImmutableArray<Declaration> declarations)
     {
         foreach (var (variable, type, like, value) in declarations)
         {
             (variable.Cursor is null ? null : Cursors)?.Forget(variable);
-            frame.Define(variable, like is null ? TypeOf(type) : frame.TypeOf(like));
+            frame.Define(variable, like is null ? TypeOfVariable(type, host.Catalog) : frame.TypeOf(like));
             frame.Assign(new(variable), value is null ? new(SqlType.Text, SqlValue.Null) : await EvaluateAsync(value));
         }
     }
@@ -101,10 +114,6 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
         ParameterSyntax parameter => $"${parameter.Number}",
         _ => null,
     };
-
-    private SqlType TypeOf(DeclaredType declared) =>
-        DeclaredTypes.Bind(declared, host.Catalog) is var type && !DeclaredTypes.IsPolymorphic(type) && type != SqlType.Void ? type
-            : throw SqlException.Unsupported($"a variable of the type {declared.Text}");
 
     private TypedValue[] ValuesOf(EmbeddedSql sql)
     {

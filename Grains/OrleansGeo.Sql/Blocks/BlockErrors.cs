@@ -11,10 +11,11 @@ internal static class BlockErrors
     };
 
     /// <summary>Adds advice to an error in a transaction that has changed the schema, such as the restore of a dump.</summary>
-    public static GeoError? InDraft(GeoError? error) => error is not { Kind: GeoErrorKind.TooLarge } ? error : error with
-    {
-        Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
-    };
+    public static GeoError? InDraft(GeoError? error) =>
+        error is not { Kind: GeoErrorKind.TooLarge, Code: not ("key-too-large" or "row-too-large") } ? error : error with
+        {
+            Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
+        };
 
     /// <summary>Returns the error for a change of the schema that would run after the last transaction of a token.</summary>
     public static SqlException TokenHasExpired(DefinitionStatement statement) => new(

@@ -179,23 +179,22 @@ internal sealed class CodeHost : ICodeHost
     {
         switch (part.Statements[0])
         {
-            case DefinitionStatement { Changes: true } definition when !DefinitionRunner.IsTransactional(definition):
-                throw new SqlException(
-                    SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, so no function or DO can execute it");
-            case QueryStatement { Copy: not null } or QueryStatement { Cursor: not null } or QueryStatement { AsOfSystemTime: not null }:
-                throw SqlException.Unsupported("COPY, a cursor or AS OF SYSTEM TIME in a function or DO");
-            case DefinitionStatement { Changes: true } or QueryStatement { Query: TruncateSyntax } or SessionStatement.LockTable:
-                RequireWrites(part);
-                _ = _site.Stack.MayDefine ? part : throw SqlException.Unsupported(
-                    "a change of the schema by a function, other than within DO or a plain statement on the SQL port,");
-                break;
-            case QueryStatement { ReadsCurrentValues: true } when IsBesideSequences:
-                throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
             case SessionStatement.Set { Name: SessionSettings.MessageLevel, Value: not null, Earlier.IsEmpty: true }
                 when _site is DoRun && _caller is null && _savepoints == 0:
                 break;
-            case ShowStatement or SessionStatement or TransactionStatement:
-                throw SqlException.Unsupported("a statement about the session or the transaction in a function or DO");
+            case var statement when CodeRules.RefusalOf(statement) is { } refusal:
+                throw refusal;
+            case var statement when CodeRules.ChangesSchema(statement):
+                RequireWrites(part);
+                if (!_site.Stack.MayDefine)
+                {
+                    throw SqlException.Unsupported(
+                        "a change of the schema by a function, other than within DO or a plain statement on the SQL port,");
+                }
+
+                break;
+            case QueryStatement { ReadsCurrentValues: true } when IsBesideSequences:
+                throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
             case var _ when part.FirstWritten is not null:
                 RequireWrites(part);
                 break;

@@ -144,9 +144,8 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         if (routine.Aggregate is null && catalog.Connection?.Settings.GetValueOrDefault("check_function_bodies") != "off")
         {
-            var user = catalog.Connection?.User ?? EvaluationContext.DefaultUser;
-            var path = routine.SearchPath is { } own ? SearchPath.Of(own, user, _names.Schemas, catalog.Path.Temporary) : null;
-            plan.Notices.AddRange(BodyCheck.Run(tested, catalog.ForQueries(path), context));
+            var notices = BodyCheck.Run(tested, catalog.ForRoutine(routine), context);
+            plan.Notices.AddRange(notices.Union(new CodeWarnings(catalog, context).OfRoutine(schema, tested), StringComparer.Ordinal));
         }
 
         Put(schema, routine, former?.Id, CommentOf(former));

@@ -102,6 +102,7 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
                 $"a table can have {TriggersMax} triggers, with {CharsMax} characters of conditions and arguments");
         }
 
+        plan.Notices.AddRange(new CodeWarnings(catalog, context).OfTrigger(table with { Spec = next }, trigger.Spec));
         plan.Add(StepOf(table, next, "changeTrigger") with { Sources = [table, trigger.Function] });
     }
 }

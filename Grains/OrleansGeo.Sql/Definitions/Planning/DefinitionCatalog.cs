@@ -100,9 +100,19 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     /// <summary>Returns the same objects for the binder. The snapshot of a repeated statement has only its tables.</summary>
     /// <param name="path">Null for the search path of the statement.</param>
-    public StoreCatalog ForQueries(SearchPath? path = null) => new(
+    public StoreCatalog ForQueries(SearchPath? path = null, TransitionNames? transitions = null) => new(
         view with { Version = Version, Databases = view.Databases.SetItem(database.Name, new(0, database, HlcTimestamp.Zero)) },
-        database.Name, HlcTimestamp.Max, database.PrimaryRegion, path ?? Path);
+        database.Name, HlcTimestamp.Max, database.PrimaryRegion, path ?? Path)
+    {
+        Transitions = transitions,
+    };
+
+    /// <summary>Returns the same with the search path of a routine.</summary>
+    public StoreCatalog ForRoutine(RoutineSyntax routine, TransitionNames? transitions = null) => ForQueries(
+        routine.SearchPath is { } own
+            ? SearchPath.Of(own, Connection?.User ?? EvaluationContext.DefaultUser, ForQueries().Schemas, Path.Temporary)
+            : null,
+        transitions);
 
     public bool IsIndexOrSequence(TableSyntax name) => Resolve(name) is { } found ? !HasTable(found) || HasSequence(found)
         : FindSerial(name) is not null;

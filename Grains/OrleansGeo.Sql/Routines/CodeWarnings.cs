@@ -1,0 +1,95 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Procedures;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Finds the statements of a function or trigger that would fail when a call reaches them. A connection asks for these notices with
+/// <c>plpgsql.extra_warnings</c>, because an ordinary migration creates a function before the tables that it uses. Pure.
+/// </summary>
+internal sealed class CodeWarnings(DefinitionCatalog catalog, EvaluationContext context)
+{
+    private const string Setting = "plpgsql.extra_warnings";
+
+    private bool AreWanted => catalog.Connection?.Settings.GetValueOrDefault(Setting) == "all";
+
+    /// <summary>Returns the notices of a function. Those of a trigger function need its table, so they come with each trigger.</summary>
+    public IEnumerable<string> OfRoutine(string schema, RoutineSyntax routine)
+    {
+        if (!AreWanted || routine.Result is { IsTrigger: true })
+        {
+            return [];
+        }
+
+        var names = catalog.ForRoutine(routine);
+        var types = DeclaredTypes.OfParameters(routine, names);
+        return Distinct(ReasonsOf(Bind(new(new(schema, 0, routine), types, DeclaredTypes.OfResult(routine, types, names)), null)));
+    }
+
+    /// <summary>Returns the notices of a trigger, also for the functions that it calls.</summary>
+    public IEnumerable<string> OfTrigger(TableInfo table, TriggerSpec trigger)
+    {
+        if (!AreWanted)
+        {
+            return [];
+        }
+
+        var first = new BoundTrigger(new(table, trigger.Events[0], []), StoredTriggers.Describe(table), trigger, catalog.Objects);
+        var (calls, reasons) = (new List<BoundRoutine> { first.CallFor(null, null) }, new List<string>());
+        for (var i = 0; i < calls.Count; i++)
+        {
+            var code = Bind(calls[i], i == 0 ? new(table, trigger.OldTable, trigger.NewTable) : null);
+            var own = ReasonsOf(code).Concat(code.Statements.Select(one => ReasonInTrigger(one, table, trigger)).OfType<string>());
+            reasons.AddRange(own.Select(reason => $"{reason} (in {calls[i].Routine.Syntax.Name})"));
+            calls.AddRange(code.Calls.DistinctBy(KeyOf).ExceptBy([.. calls.Select(KeyOf)], KeyOf)
+                .Where(static call => call.Routine.Syntax.Aggregate is null));
+        }
+
+        return Distinct(reasons);
+
+        static (string, string, int) KeyOf(BoundRoutine call) => (call.Routine.Schema, call.Routine.Syntax.Name, call.Routine.Id);
+    }
+
+    private static IEnumerable<string> Distinct(IEnumerable<string> reasons) =>
+        reasons.Distinct(StringComparer.Ordinal).Select(BodyCheck.NoticeOf);
+
+    private static IEnumerable<string> ReasonsOf(CodeBinding code)
+    {
+        // Code that creates tables may use them afterwards.
+        var createsTables = code.HasDynamicStatements || code.Statements.Exists(static one => one is DefinitionStatement);
+        var errors = code.Errors.Where(error => !createsTables || error.State != SqlStates.UndefinedTable)
+            .Concat(code.Statements.Select(CodeRules.RefusalOf).OfType<SqlException>());
+        foreach (var error in errors)
+        {
+            yield return error.Message;
+        }
+
+        if (code.Statements.Exists(static one => one is QueryStatement { SettingsUse: not SettingsUse.None }))
+        {
+            yield return "set_config is not supported in a function";
+        }
+
+        if (code.HasDynamicStatements)
+        {
+            yield return "the statements of EXECUTE are known only when it runs, so they were not checked";
+        }
+    }
+
+    private CodeBinding Bind(BoundRoutine call, TransitionNames? transitions) =>
+        CodeBinding.Of(call, catalog.ForRoutine(call.Routine.Syntax, transitions), context);
+
+    private bool Writes(QueryStatement query, TableInfo table) =>
+        query.Writes.Any(write => CalledRoutines.Find(write.Table, catalog.Path, catalog.ForQueries())?.Identity == table.Identity);
+
+    private string? ReasonInTrigger(SqlStatement statement, TableInfo table, TriggerSpec trigger) => statement switch
+    {
+        _ when CodeRules.ChangesSchema(statement) => "a trigger cannot run DDL, TRUNCATE or LOCK TABLE",
+        QueryStatement { AdvisoryUse: not AdvisoryUse.None } or QueryStatement { ReadsCurrentValues: true } =>
+            "a trigger has no advisory locks and no currval if REST, a foreign key or PREPARE fires it",
+        QueryStatement query when trigger.IsBefore && table.Spec.View is null && Writes(query, table) =>
+            "a BEFORE trigger can write its own table only for the rows of a plain INSERT, UPDATE or DELETE; use an AFTER trigger",
+        _ => null,
+    };
+}
