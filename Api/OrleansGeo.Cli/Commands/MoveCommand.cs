@@ -16,14 +16,24 @@ internal sealed class MoveCommand(CommandFactory cli)
     private const int DefaultJobs = 4;
     private const int JobsMax = 16;
     private const int DefaultWarningMegabytes = 1_000;
+    private const int DefaultSplitMegabytes = 250;
 
     private readonly Argument<string> _source = new("SOURCE") { Description = $"the database of PostgreSQL, as {SourceAddress.Form}" };
     private readonly Argument<string> _database = cli.Database();
     private readonly Option<bool> _check = new("--check") { Description = "change nothing: list the obstacles, and propose localities" };
     private readonly Option<bool> _finish = new("--finish") { Description = "end the move as soon as the source is no longer written" };
     private readonly Option<bool> _abort = new("--abort") { Description = "give the move up: remove its slot and publication" };
-    private readonly Option<bool> _partial = new("--partial") { Description = "leave out the objects that cannot arrive" };
-    private readonly Option<int?> _jobs = CommandFactory.Number("--jobs", $"tables to copy or compare at once (default {DefaultJobs})");
+    private readonly Option<bool> _partial = new("--partial") { Description = "leave out all objects that cannot arrive" };
+    private readonly Option<int?> _jobs = CommandFactory.Number("--jobs", $"connections that copy or compare (default {DefaultJobs})");
+
+    private readonly Option<string[]> _leftOut = new("--leave-out")
+    {
+        Description = "an object to leave out, named as --check does, such as 'index public.by_tags'; also several",
+        HelpName = "OBJECT",
+    };
+
+    private readonly Option<int?> _split = CommandFactory.Number(
+        "--split-megabytes", $"copy a larger table in ranges, so that its copy can continue (default {DefaultSplitMegabytes})");
 
     private readonly Option<int?> _warning = CommandFactory.Number(
         "--warn-megabytes", $"warn when the slot keeps so much log on the source (default {DefaultWarningMegabytes})");
@@ -55,7 +65,7 @@ internal sealed class MoveCommand(CommandFactory cli)
         return cli.New(
             "move", "move a database of PostgreSQL here while it is in use: copy, follow and verify it", command.RunAsync,
             command._source, command._database, command._check, command._finish, command._abort, command._localities, command._partial,
-            command._readers, command._jobs, command._warning, command._addresses, command._pgDump);
+            command._leftOut, command._readers, command._jobs, command._split, command._warning, command._addresses, command._pgDump);
     }
 
     private static async Task AbortAsync(Move move, CancellationToken cancellation)
@@ -69,7 +79,8 @@ internal sealed class MoveCommand(CommandFactory cli)
 
         await move.Slot.DropAsync(source);
         move.Progress.Say(
-            $"Removed the slot and the publication. Unless the move has printed its connection string, {move.Target.Name} is incomplete.");
+            $"Removed the slot and the publication. Unless the move has printed its connection string, {move.Target.Name} is incomplete: "
+            + "drop it, or continue the move with a new slot.");
     }
 
     private static async Task CheckAsync(CliSession session, Move move, string file)
@@ -82,7 +93,7 @@ internal sealed class MoveCommand(CommandFactory cli)
         }
 
         await session.Output.FlushAsync(session.Cancellation);
-        if (move.Localities is null && !check.Plan.Tables.IsEmpty)
+        if (move.Localities is null && check.Plan is { Tables.IsEmpty: false })
         {
             await using var source = await move.Source.OpenAsync(session.Cancellation);
             await File.WriteAllLinesAsync(file, await LocalityProposal.MakeAsync(source, check), session.Cancellation);
@@ -123,6 +134,7 @@ internal sealed class MoveCommand(CommandFactory cli)
     private async Task RunAsync(CliSession session)
     {
         var address = SourceAddress.Parse(session.Get(_source), session.Host.Variable);
+        SourceAddress.ClearVariables();
         CheckOptions(session);
         var file = session.Get(_localities) ?? $"{session.Get(_database)}.localities";
         var hasFile = session.Get(_check) ? File.Exists(file) : session.Get(_localities) is not null;
@@ -138,6 +150,8 @@ internal sealed class MoveCommand(CommandFactory cli)
             var move = new Move(await SourceDatabase.FindAsync(address, session.Cancellation), target, progress, session.Host.Time)
             {
                 Jobs = session.Get(_jobs) ?? DefaultJobs,
+                SplitBytes = (session.Get(_split) ?? DefaultSplitMegabytes) * 1_000_000L,
+                LeftOut = [.. session.Get(_leftOut) ?? []],
                 PgDump = session.Get(_pgDump) ?? "pg_dump",
                 PurgeAsync = name => PurgeAsync(session, name),
                 Localities = localities,
@@ -156,14 +170,18 @@ internal sealed class MoveCommand(CommandFactory cli)
             side = $"the SQL port {string.Join(", ", target.Addresses)}: ";
             await target.ExistsAsync(session.Cancellation);
             side = "";
-            await (session.Get(_check)
-                ? CheckAsync(session, move, file)
-                : new MoveRun(move, session.Output).RunAsync(session.Cancellation));
+            if (session.Get(_check))
+            {
+                await CheckAsync(session, move, file);
+                return;
+            }
+
+            await new MoveRun(move, session.Output).RunAsync(session.Cancellation);
         }
         catch (Exception failed) when (failed is NpgsqlException or SocketException or TimeoutException or UnauthorizedAccessException)
         {
             var code = failed is PostgresException or UnauthorizedAccessException ? ExitCodes.Failed : ExitCodes.NoAnswer;
-            throw new CommandFailedException(code, side + MoveFailures.Describe(failed));
+            throw new CommandFailedException(code, side + MoveFailures.Describe(failed), MoveFailures.NextAfter(failed));
         }
     }
 

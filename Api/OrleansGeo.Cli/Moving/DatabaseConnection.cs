@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Npgsql;
 
@@ -22,6 +23,9 @@ internal sealed class DatabaseConnection(NpgsqlConnection connection, Cancellati
         add => connection.Notice += value;
         remove => connection.Notice -= value;
     }
+
+    /// <summary>The token that cancels all its statements.</summary>
+    public CancellationToken Cancellation => cancellation;
 
     /// <summary>Returns the settings of all connections. A statement may take hours, so only TCP finds a lost host.</summary>
     public static NpgsqlConnectionStringBuilder NewSettings() => new()
@@ -56,6 +60,15 @@ internal sealed class DatabaseConnection(NpgsqlConnection connection, Cancellati
         return await command.ExecuteNonQueryAsync(cancellation);
     }
 
+    /// <summary>Executes statements one by one.</summary>
+    public async Task ExecuteAsync(IEnumerable<string> statements)
+    {
+        foreach (var statement in statements)
+        {
+            await ExecuteAsync(statement);
+        }
+    }
+
     /// <summary>Returns the rows of a query.</summary>
     public async Task<List<string?[]>> QueryAsync(string sql)
     {
@@ -66,6 +79,11 @@ internal sealed class DatabaseConnection(NpgsqlConnection connection, Cancellati
         while (await reader.ReadAsync(cancellation))
         {
             rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(column => reader.GetValue(column) as string)]);
+        }
+
+        // The errors of later statements arrive here.
+        while (await reader.NextResultAsync(cancellation))
+        {
         }
 
         return rows;
@@ -81,18 +99,49 @@ internal sealed class DatabaseConnection(NpgsqlConnection connection, Cancellati
     public async Task<Stream> ReadRowsAsync(string query) =>
         ((StreamReader)await connection.BeginTextExportAsync($"COPY ({query}) TO STDOUT", cancellation)).BaseStream;
 
-    /// <summary>Calls a function with each row of a query, as a line of <c>COPY</c>.</summary>
-    public async Task ForEachLineAsync(string query, Action<string> take)
+    /// <summary>Returns the rows of a query as lines of <c>COPY</c>. Read all of them, or close the connection.</summary>
+    public async IAsyncEnumerable<byte[]> ReadLinesAsync(string query)
     {
         // Disposing it after a failure would read all remaining rows.
-        var reader = new StreamReader(await ReadRowsAsync(query), CopyLine.Encoding, detectEncodingFromByteOrderMarks: false, BufferBytes);
-        while (await reader.ReadLineAsync(cancellation) is { } line)
+        var rows = await ReadRowsAsync(query);
+        var (buffer, line) = (new byte[BufferBytes], new ArrayBufferWriter<byte>());
+        while (await rows.ReadAsync(buffer, cancellation) is > 0 and var count)
         {
-            take(line);
+            var start = 0;
+            for (; Array.IndexOf(buffer, (byte)'\n', start, count - start) is >= 0 and var end; start = end + 1)
+            {
+                line.Write(buffer.AsSpan(start..end));
+                yield return line.WrittenSpan.ToArray();
+                line.ResetWrittenCount();
+            }
+
+            line.Write(buffer.AsSpan(start..count));
         }
 
-        await reader.BaseStream.DisposeAsync();
+        await rows.DisposeAsync();
     }
+
+    /// <summary>Runs some work in a savepoint, and undoes it if the server refuses it permanently. Returns that error.</summary>
+    public async Task<PostgresException?> TryAsync(Func<Task> work, bool keeps = true)
+    {
+        await ExecuteAsync("SAVEPOINT trial");
+        PostgresException? error = null;
+        try
+        {
+            await work();
+        }
+        catch (PostgresException refused) when (!MoveFailures.IsTemporary(refused))
+        {
+            error = refused;
+        }
+
+        await ExecuteAsync(error is null && keeps ? "RELEASE trial" : "ROLLBACK TO trial; RELEASE trial");
+        return error;
+    }
+
+    /// <summary>Does the same for statements.</summary>
+    public Task<PostgresException?> TryAsync(IEnumerable<string> statements, bool keeps = true) =>
+        TryAsync(() => ExecuteAsync(statements), keeps);
 
     /// <summary>Inserts rows in the text format of <c>COPY</c>, and reports each amount of bytes. Call it within a transaction.</summary>
     public async Task WriteRowsAsync(string tableAndColumns, Stream rows, Action<int>? progress = null)

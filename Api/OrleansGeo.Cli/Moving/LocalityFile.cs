@@ -78,6 +78,9 @@ internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string
     /// <summary>Returns the locality of a table; null if the file has none.</summary>
     public string? Of(SourceTable table) => localities.GetValueOrDefault(table.Name);
 
+    /// <summary>Returns whether the values of a table choose the regions of its rows.</summary>
+    public bool HasRuleFor(SourceTable table) => Of(table)?.StartsWith(ByRow, StringComparison.Ordinal) == true;
+
     /// <summary>Fails if the file names another table than these.</summary>
     public void CheckNames(IEnumerable<SourceTable> tables)
     {

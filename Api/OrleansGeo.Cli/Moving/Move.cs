@@ -8,8 +8,11 @@ internal sealed record Move(SourceDatabase Source, TargetDatabase Target, MovePr
 {
     public SourceSlot Slot { get; } = new(Source, Target.Name);
 
-    /// <summary>The number of tables that are copied or compared at once.</summary>
+    /// <summary>The number of connections that copy or compare at once.</summary>
     public required int Jobs { get; init; }
+
+    /// <summary>The size above which a table is copied in ranges of its key.</summary>
+    public required long SplitBytes { get; init; }
 
     /// <summary>The program pg_dump.</summary>
     public required string PgDump { get; init; }
@@ -22,6 +25,9 @@ internal sealed record Move(SourceDatabase Source, TargetDatabase Target, MovePr
 
     /// <summary>True if objects that cannot arrive are left out, instead of preventing the move.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>The titles of the objects that the user leaves out.</summary>
+    public ImmutableArray<string> LeftOut { get; init; } = [];
 
     /// <summary>True if the move ends as soon as the writes to the source have stopped.</summary>
     public bool Finishes { get; init; }

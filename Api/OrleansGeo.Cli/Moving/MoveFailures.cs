@@ -8,23 +8,50 @@ namespace OrleansGeo.Cli.Moving;
 internal sealed class TablesDifferException(ImmutableArray<SourceTable> tables, string message) : Exception(message)
 {
     public ImmutableArray<SourceTable> Tables => tables;
+
+    /// <summary>True if the cause is known, and is not a write to the target.</summary>
+    public bool IsExplained { get; init; }
 }
 
-/// <summary>The source was used while the target was being prepared for the application. The next attempt waits again.</summary>
-internal sealed class SourceInUseException(string message) : Exception(message);
+/// <summary>The target has refused rows of the source.</summary>
+/// <param name="table">Their table.</param>
+/// <param name="lines">The lines that were sent; null for the whole table.</param>
+/// <param name="error">The answer of the target.</param>
+internal sealed class RowsRefusedException(SourceTable table, List<byte[]>? lines, PostgresException error)
+    : Exception(error.Message, error)
+{
+    public SourceTable Table => table;
 
-/// <summary>The errors that end a move, and those after which it tries again.</summary>
+    public List<byte[]>? Lines => lines;
+
+    public PostgresException Error => error;
+
+    /// <summary>True if the rows came from the stream, and false for a copy.</summary>
+    public bool IsChange { get; init; }
+}
+
+/// <summary>The attempt cannot continue, but the next one can.</summary>
+internal sealed class NewAttemptException(string message) : Exception(message);
+
+/// <summary>The errors that stop a command, and those after which it tries again.</summary>
 internal static class MoveFailures
 {
-    private const string BeginAgain = "give the move up with --abort, drop the database in OrleansGeo, and begin again";
+    /// <summary>The last resort.</summary>
+    public const string BeginAgain = "give the move up with --abort, drop the database in OrleansGeo, and begin again";
+
+    private const int ReasonCharactersMax = 300;
 
     /// <summary>Returns whether the same work may succeed on new connections.</summary>
     public static bool IsTemporary(Exception failed) => failed switch
     {
         PostgresException error => error.SqlState is ['0', '8', ..] or "40001" or "40003" or "40P01" or "25P03"
             or "53000" or "53200" or "53300" or "55006" or "55P03" or "57014" or "57P01" or "57P02" or "57P03",
-        _ => failed is NpgsqlException or SocketException or TimeoutException or SourceInUseException,
+        _ => failed is NpgsqlException or SocketException or TimeoutException or NewAttemptException,
     };
+
+    /// <summary>Returns whether other rows could succeed. That holds unless the error is about rights, names or resources.</summary>
+    public static bool IsAboutRows(PostgresException error) =>
+        !IsTemporary(error) && error.SqlState[..2] is not ("28" or "3D" or "42" or "53");
 
     /// <summary>Returns an error of a server or a connection in one line.</summary>
     public static string Describe(Exception failed) => failed switch
@@ -35,37 +62,40 @@ internal static class MoveFailures
         _ => failed.Message,
     };
 
-    /// <summary>Runs some work. An error of a server that would occur again ends the command, and says what has failed.</summary>
-    public static async Task NameAsync(string work, Func<Task> run)
+    /// <summary>Returns the message of an error in a short line.</summary>
+    public static string ReasonOf(PostgresException error) =>
+        SqlText.Shorten(error.MessageText.ReplaceLineEndings(" "), ReasonCharactersMax);
+
+    /// <summary>Returns the step that helps after an error of a server or a connection, for which a move has no rule of its own.</summary>
+    public static string NextAfter(Exception failed) => (failed as PostgresException)?.SqlState switch
     {
-        try
-        {
-            await run();
-        }
-        catch (PostgresException failed) when (!IsTemporary(failed))
-        {
-            throw new CommandFailedException(ExitCodes.Failed, $"{work} failed: {Describe(failed)}", failed.Hint);
-        }
-    }
+        null => "check the address, its sslmode and the firewall, and run the command again",
+        ['2', '8', ..] => "check the user, the password or API key, and whether the server admits this machine; then run the command again",
+        ['3', 'D', ..] => "check the name of the database",
+        PostgresErrorCodes.InsufficientPrivilege => "give the user or API key that right, and run the command again",
+        ['5', '3', ..] => "free that resource or raise its limit, and run the command again",
+        _ => "remove the cause, and run the command again: it continues where it has stopped",
+    };
 
-    public static CommandFailedException SchemaChanged(IEnumerable<string> objects) => new(
-        ExitCodes.Failed, $"the schema of the source has changed since the move began: {AmountText.Some(objects)}",
-        $"remove what was added; or else {BeginAgain}");
+    /// <summary>Returns the error that stops a command. Each names the next step.</summary>
+    public static CommandFailedException Stop(string message, string next) => new(ExitCodes.Failed, message, next);
 
-    public static CommandFailedException PublicationChanged(SourceSlot slot) =>
-        new(ExitCodes.Failed, $"the publication {slot.Name} was changed, so the target may lack writes", BeginAgain);
+    public static CommandFailedException StreamFailed(PostgresException error) => Stop(
+        $"the source cannot send its changes: {Describe(error)}",
+        "remove the cause, and run the command again. If the same change still fails, run the command with --abort and then again: "
+        + "it creates a new slot, and copies only the tables that differ");
 
-    public static CommandFailedException WrittenAfterEnd() => new(
-        ExitCodes.Failed, "the source was written after an interrupted --finish, and the target can no longer follow it",
+    public static CommandFailedException SlotLost(SourceSlot slot, string loss) => Stop(
+        $"the source no longer has the changes of the slot {slot.Name}: {loss}",
+        "run the command again: it creates a new slot, and copies only the tables that differ");
+
+    public static CommandFailedException ChangedAfterEnd(string change) => Stop(
+        $"an interrupted --finish may have printed the address of the target, and since then {change}",
         $"unless the application already uses the target, {BeginAgain}");
-
-    public static CommandFailedException SlotLost(SourceSlot slot) => new(
-        ExitCodes.Failed,
-        $"the source no longer has the changes of the slot {slot.Name}: it was removed, or it has reached max_slot_wal_keep_size",
-        BeginAgain);
 
     public static TablesDifferException LacksChangedRow(SourceTable table) =>
         new([table], $"{table.Name} lacks a row that the source has changed or deleted");
 
-    public static CommandFailedException TakenOver() => new(ExitCodes.Failed, "another geo move has taken this move over");
+    public static CommandFailedException TakenOver() =>
+        Stop("another geo move has taken this move over", "watch that command; this one has nothing left to do");
 }

@@ -25,6 +25,15 @@ internal sealed class MoveProgress(CliHost host) : IDisposable
         }
     }
 
+    /// <summary>Prints several lines.</summary>
+    public void Say(IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+        {
+            Say(line);
+        }
+    }
+
     /// <summary>Shows progress: on a terminal in one line that changes, and otherwise as a line every ten seconds.</summary>
     public void Show(string text)
     {

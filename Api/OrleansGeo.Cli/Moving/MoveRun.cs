@@ -8,25 +8,29 @@ using OrleansGeo.Cli.Moving.Target;
 namespace OrleansGeo.Cli.Moving;
 
 /// <summary>
-/// Takes a move from its recorded state as far as the command asks. After a temporary failure it begins another attempt, exactly as a new
-/// command would after a kill.
+/// Takes a move from its recorded state as far as the command asks. After a temporary failure or a repair it begins another attempt,
+/// exactly as a new command would after a kill.
 /// </summary>
-internal sealed class MoveRun(Move move, TextWriter output)
+internal sealed class MoveRun(Move given, TextWriter output)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_lastQueryTime = TimeSpan.FromSeconds(5);
 
     private readonly Guid _command = Guid.NewGuid();
-    private readonly MoveWatch _watch = new(move);
-    private readonly MoveSwitch _switch = new(move, output);
+    private readonly MoveWatch _watch = new();
+    private readonly MoveSwitch _switch = new(output);
+
+    // Each attempt looks for the source again, because another of its hosts may have become the primary.
+    private Move _move = given;
     private bool _hasClaimed;
+    private bool _hasHadSlot;
 
     /// <summary>Returns when the move is finished. Without <see cref="Move.Finishes"/>, it runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         try
         {
-            await RepeatAsync(cancellation);
+            await RetryAsync(cancellation);
         }
         finally
         {
@@ -36,36 +40,32 @@ internal sealed class MoveRun(Move move, TextWriter output)
 
     private async Task LeaveSlotAsync()
     {
-        using var timeout = new CancellationTokenSource(s_lastQueryTime, move.Time);
+        using var timeout = new CancellationTokenSource(s_lastQueryTime, _move.Time);
         try
         {
-            await using var source = await move.Source.OpenAsync(timeout.Token);
-            if (!_hasClaimed || await move.Slot.ReadStatusAsync(source) is null)
+            await using var source = await _move.Source.OpenAsync(timeout.Token);
+            if (!_hasClaimed || !await _move.Slot.ExistsAsync(source))
             {
                 return;
             }
 
-            if (await move.Slot.BlocksUpdatesAsync(source))
-            {
-                await move.Slot.DropAsync(source);
-                move.Progress.Say("Removed the slot and the publication, because a table without a key could not be updated with them.");
-                return;
-            }
+            await _move.Slot.Publication.RemoveKeylessAsync(source);
         }
         catch (Exception failed) when (failed is NpgsqlException or SocketException or TimeoutException or OperationCanceledException)
         {
             // Without an answer, the slot may be there.
         }
 
-        move.Progress.Say($"The slot {move.Slot.Name} keeps the source's log until this move is continued, or given up with --abort.");
+        _move.Progress.Say($"The slot {_move.Slot.Name} keeps the source's log until this move is continued, or given up with --abort.");
     }
 
-    private async Task RepeatAsync(CancellationToken cancellation)
+    private async Task RetryAsync(CancellationToken cancellation)
     {
         for (string? reported = null; ;)
         {
             try
             {
+                _move = _move with { Source = await FindSourceAsync(isFirst: reported is null, cancellation) };
                 await AttemptAsync(cancellation);
                 return;
             }
@@ -73,135 +73,228 @@ internal sealed class MoveRun(Move move, TextWriter output)
             {
                 if (MoveFailures.Describe(failed) is var reason && reason != reported)
                 {
-                    move.Progress.Say($"Trying again: {reported = reason}");
+                    _move.Progress.Say($"Trying again: {reported = reason}");
                 }
 
-                await Task.Delay(s_pause, move.Time, cancellation);
+                await Task.Delay(failed is NewAttemptException ? s_pause / 10 : s_pause, _move.Time, cancellation);
             }
         }
     }
 
     // A token that a command or a file renews is read again for each connection.
     private bool IsTemporary(Exception failed) => MoveFailures.IsTemporary(failed)
-        || (failed is PostgresException { SqlState: PostgresErrorCodes.InvalidPassword } && move.Target.Nodes.Key?.Renew is not null);
+        || (failed is PostgresException { SqlState: PostgresErrorCodes.InvalidPassword } && _move.Target.Nodes.Key?.Renew is not null);
+
+    private async Task<SourceDatabase> FindSourceAsync(bool isFirst, CancellationToken cancellation)
+    {
+        if (isFirst)
+        {
+            return _move.Source;
+        }
+
+        return await SourceDatabase.FindAsync(_move.Source.Route.Address, cancellation);
+    }
 
     private async Task AttemptAsync(CancellationToken cancellation)
     {
-        if (await FindSourceAsync(cancellation) is not { } identity)
+        if (!await FindMoveAsync(cancellation))
         {
             if (_switch.IsComplete)
             {
-                _switch.Conclude();
+                _switch.Conclude(_move);
                 return;
             }
 
-            await (_hasClaimed ? throw MoveFailures.TakenOver() : BeginAsync(cancellation));
+            await BeginAsync(cancellation);
         }
-        else if (identity != move.Source.Identity)
+
+        await using var source = await _move.Source.OpenAsync(cancellation);
+        await using var target = await _move.Target.OpenAsync(cancellation);
+        var state = await ClaimAsync(target);
+
+        // A user who has the address may already write to the target.
+        if (!state.IsAnnounced && !_switch.HasPrinted)
         {
-            throw new CommandFailedException(ExitCodes.Failed, $"another source is being moved into the database {move.Target.Name}");
+            await PrepareAsync(state, source, target);
+            await TransferAsync(state, cancellation);
+            await _switch.AnnounceAsync(_move, state);
         }
 
-        await using var source = await move.Source.OpenAsync(cancellation);
-        await using var target = await move.Target.OpenAsync(cancellation);
+        await _switch.CompleteAsync(_move, state, source, target, cancellation);
+    }
 
-        // Each command compares the tables again, except the one for which the application is stopped.
+    // Returns false if the target has no move.
+    private async Task<bool> FindMoveAsync(CancellationToken cancellation)
+    {
+        await using var target = await _move.Target.TryOpenAsync(cancellation);
+        if (target is null || await MoveState.FindSourceAsync(target) is not { } identity)
+        {
+            return false;
+        }
+
+        if (identity != _move.Source.Identity)
+        {
+            throw MoveFailures.Stop(
+                $"another source is being moved into the database {_move.Target.Name}",
+                "give the address of that source, or name another database. "
+                + $"After pg_upgrade or a restore from a dump, {MoveFailures.BeginAgain}");
+        }
+
+        if (_move.Source.IsStandby)
+        {
+            throw new NewAttemptException("the source is a standby. Promote it, or give the address of the primary");
+        }
+
+        return true;
+    }
+
+    private async Task BeginAsync(CancellationToken cancellation)
+    {
+        if (_hasClaimed)
+        {
+            throw MoveFailures.TakenOver();
+        }
+
+        _move.Progress.Say($"Checking the move of {_move.Source.Route.Address} into {_move.Target.Name}.");
+        var check = await MoveCheck.RunAsync(_move, cancellation);
+        _move.Progress.Say(Finding.Describe(check.Findings));
+        if (check.RefusalOf(_move) is { } refusal)
+        {
+            throw refusal;
+        }
+
+        if (!await _move.Target.ExistsAsync(cancellation))
+        {
+            _move.Progress.Say($"Executed: {await _move.Target.CreateAsync(cancellation)}");
+        }
+
+        if (_move.Localities is null)
+        {
+            _move.Progress.Say($"Without --localities, all tables are regional in {check.Regions[0]}.");
+        }
+
+        await using var target = await _move.Target.OpenAsync(cancellation);
+        await MoveState.CreateAsync(target, _move.Source.Identity, check.Plan!);
+    }
+
+    private async Task<MoveState> ClaimAsync(DatabaseConnection target)
+    {
         var isFirst = !_hasClaimed;
-        var state = await MoveState.ClaimAsync(target, _command, isFirst, forgetsVerification: isFirst && !move.Finishes);
+        var state = await MoveState.ClaimAsync(target, _command, isFirst);
         _hasClaimed = true;
-        if (move.Localities is { } given && !given.Lines.SequenceEqual(state.Localities, StringComparer.Ordinal))
+        if (_move.Localities is { } localities && !localities.Lines.SequenceEqual(state.Plan.Localities, StringComparer.Ordinal))
         {
             throw CommandFailedException.Usage(
                 "this move has begun with other localities",
                 "continue it without --localities, and use ALTER TABLE … SET LOCALITY afterwards");
         }
 
-        // A user who has the address may already write to the target.
-        if (!state.IsAnnounced && !_switch.HasPrinted)
+        if (_move.LeftOut.Except(state.Plan.ListLeftBehind(), StringComparer.Ordinal).FirstOrDefault(state.Plan.Schema.Digests.ContainsKey)
+            is { } moved)
         {
-            await MoveWatch.CheckSchemaAsync(state, source);
-            var planned = state.Tables;
-            var tables = (await SourceTable.ReadAllAsync(source, move.Source.Version)).RemoveAll(table => !planned.ContainsKey(table.Oid));
-            var end = state.End is null ? await TransferAsync(state, tables, source, target, cancellation)
-                : await move.Slot.ReadStatusAsync(source) is null ? throw MoveFailures.SlotLost(move.Slot)
-                : move.Finishes ? state.End
-                : throw CommandFailedException.Usage("this move no longer follows its source", "run the command with --finish");
-            await _switch.AnnounceAsync(state, new(move, state.Sequences, tables), end, source, target);
+            throw CommandFailedException.Usage(
+                $"this move has begun with the {moved}", "continue it without that --leave-out, and drop the object afterwards");
         }
 
-        await _switch.CompleteAsync(state, source, target);
+        // Each command compares the tables again, except the one for which the application is stopped.
+        if (isFirst && !_move.Finishes && state.End is null)
+        {
+            var verified = state.Tables.Where(static table => table.Progress.Phase == TablePhase.Verified);
+            await state.RecordAsync(target, verified.Select(static table => table.Set(table.Progress with { Phase = TablePhase.Copied })));
+        }
+
+        return state;
     }
 
-    private async Task<string?> FindSourceAsync(CancellationToken cancellation)
+    // Makes sure that the target can take rows, and that the source has the slot.
+    private async Task PrepareAsync(MoveState state, DatabaseConnection source, DatabaseConnection target)
     {
-        if (!await move.Target.ExistsAsync(cancellation))
+        await SourceFindings.RefuseStandbyRoleAsync(_move.Source, source);
+        var loss = (await _move.Slot.ReadStatusAsync(source)).Loss;
+        if (state.End is not null)
+        {
+            if (loss is not null)
+            {
+                throw MoveFailures.ChangedAfterEnd($"the slot is lost: {loss}");
+            }
+
+            if (!_move.Finishes)
+            {
+                throw CommandFailedException.Usage("this move no longer follows its source", "run the command with --finish");
+            }
+
+            return;
+        }
+
+        await new SchemaBuilder(_move.Progress, target, state).BuildAsync(SchemaStage.Tables);
+
+        // A command does not replace a slot that it has used, because --abort may have dropped it on purpose.
+        if (loss is not null && !_hasHadSlot)
+        {
+            await CreateSlotAsync(state, loss, source);
+        }
+
+        _hasHadSlot = true;
+    }
+
+    private async Task CreateSlotAsync(MoveState state, string loss, DatabaseConnection source)
+    {
+        if (state.Applied is not null)
+        {
+            _move.Progress.Say($"The slot {_move.Slot.Name} is lost: {loss}.");
+        }
+
+        // The publication would make the application's updates fail for a table that has lost its key.
+        await SchemaCheck.RunAsync(_move, state.Plan, source.Cancellation);
+        _move.Progress.Say($"Creating the slot {_move.Slot.Name}. It keeps the source's log until you --finish or --abort this move.");
+        await _move.Slot.CreateAsync(source, state.Followed.Select(static table => table.Source));
+    }
+
+    private async Task TransferAsync(MoveState state, CancellationToken cancellation)
+    {
+        try
+        {
+            await _watch.WatchAsync(_move, state, token => MoveAttempt.RunAsync(_move, state, token), cancellation);
+        }
+        catch (Exception failed)
+            when (failed is PostgresException or CommandFailedException or TablesDifferException or RowsRefusedException
+                && !IsTemporary(failed))
+        {
+            if (await ExplainAsync(failed, state, cancellation) is { } explained)
+            {
+                throw explained;
+            }
+
+            throw;
+        }
+    }
+
+    // A lost slot and a changed schema show first as other errors. Returns null if the failure stands.
+    private async Task<Exception?> ExplainAsync(Exception failed, MoveState state, CancellationToken cancellation)
+    {
+        await using var source = await _move.Source.OpenAsync(cancellation);
+        await using var target = await _move.Target.OpenAsync(cancellation);
+        await state.CheckAsync(target);
+        if ((await _move.Slot.ReadStatusAsync(source)).Loss is { } loss)
+        {
+            return MoveFailures.SlotLost(_move.Slot, loss);
+        }
+
+        if (failed is CommandFailedException)
         {
             return null;
         }
 
-        await using var target = await move.Target.OpenAsync(cancellation);
-        return await MoveState.FindSourceAsync(target);
-    }
-
-    private async Task BeginAsync(CancellationToken cancellation)
-    {
-        move.Progress.Say($"Checking the move of {move.Source.Address} into {move.Target.Name}.");
-        var check = await MoveCheck.RunAsync(move, cancellation);
-        foreach (var line in Finding.Describe(check.Findings))
+        await SchemaCheck.RunAsync(_move, state.Plan, cancellation);
+        var repair = new TableRepair(_move, state, source, target);
+        switch (failed)
         {
-            move.Progress.Say(line);
-        }
-
-        if (check.RefusalOf(move) is { } refusal)
-        {
-            throw refusal;
-        }
-
-        if (!await move.Target.ExistsAsync(cancellation))
-        {
-            move.Progress.Say($"Executed: {await move.Target.CreateAsync(cancellation)}");
-        }
-
-        if (move.Localities is null)
-        {
-            move.Progress.Say($"Without --localities, all tables are regional in {check.Regions[0]}.");
-        }
-
-        await using var target = await move.Target.OpenAsync(cancellation);
-        await MoveState.CreateAsync(target, move, check.Plan);
-    }
-
-    private async Task<SourceMark> TransferAsync(
-        MoveState state, ImmutableArray<SourceTable> tables, DatabaseConnection source, DatabaseConnection target,
-        CancellationToken cancellation)
-    {
-        await new SchemaBuilder(move.Progress, target, state).CreateAsync(SchemaStage.Tables);
-        if (state.Position is not { } position)
-        {
-            move.Progress.Say($"Creating the slot {move.Slot.Name}. It keeps the source's log until you --finish or --abort this move.");
-            position = await move.Slot.CreateAsync(source, tables.Where(static table => table.IsFollowed));
-            await state.RecordAsync(target, MoveState.SetPosition(position));
-        }
-
-        try
-        {
-            var transfer = new RowTransfer(move, state, tables);
-            return await _watch.WatchAsync(state, token => transfer.RunAsync(position, token), cancellation);
-        }
-        catch (Exception failed)
-            when (failed is PostgresException or CommandFailedException or TablesDifferException && !IsTemporary(failed))
-        {
-            // These causes show first as other errors.
-            await MoveWatch.CheckSchemaAsync(state, source);
-            _ = await move.Slot.ReadStatusAsync(source) ?? throw MoveFailures.SlotLost(move.Slot);
-            if (failed is not TablesDifferException differing)
-            {
-                throw;
-            }
-
-            await state.RecordAsync(target, [MoveState.SetVerified(false), .. differing.Tables.Select(t => MoveState.SetCopied(t, null))]);
-            throw new CommandFailedException(
-                ExitCodes.Failed, failed.Message, "stop whatever writes to the target; the same command then copies these tables again");
+            case TablesDifferException differing:
+                return await repair.RepairAsync(differing);
+            case RowsRefusedException refused:
+                return await repair.RepairAsync(refused);
+            default:
+                return null;
         }
     }
 }

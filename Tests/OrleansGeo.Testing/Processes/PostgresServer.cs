@@ -73,6 +73,9 @@ public sealed class PostgresServer : IDisposable
         "-d", $"host={_place.Address} port={Port.ToString(CultureInfo.InvariantCulture)} user=postgres application_name={name}",
     ]));
 
+    /// <summary>Returns the path of a program of this server's version.</summary>
+    public string PathOf(string program) => _place.Programs is { } folder ? Path.Combine(folder, program) : Binary(program)!;
+
     /// <summary>Starts the server again.</summary>
     public void Launch()
     {
@@ -184,8 +187,6 @@ public sealed class PostgresServer : IDisposable
             return false;
         }
     }
-
-    private string PathOf(string program) => _place.Programs is { } folder ? Path.Combine(folder, program) : Binary(program)!;
 
     private void Do(IEnumerable<string> command) => Posix.Run([.. _place.Inside, .. _as, .. command]);
 

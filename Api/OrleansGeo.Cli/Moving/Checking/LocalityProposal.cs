@@ -25,7 +25,7 @@ internal static class LocalityProposal
             static row => row[0]!,
             static row => new TableUse(Number(row[1]), Number(row[2]), Number(row[3]), row[4] == "t", row[5], row[6]),
             StringComparer.Ordinal);
-        var width = check.Plan.Tables.Select(static table => table.Name.Length).DefaultIfEmpty().Max();
+        var width = check.Plan!.Tables.Select(static table => table.Name.Length).DefaultIfEmpty().Max();
         return
         [
             $"-- The locality of each table. The regions are {string.Join(", ", check.Regions)}; the first is the primary one.",

@@ -4,83 +4,38 @@ using OrleansGeo.Cli.Moving.Target;
 namespace OrleansGeo.Cli.Moving.Checking;
 
 /// <summary>The result of checking a move: its plan and its findings.</summary>
-/// <param name="Plan">The objects that would arrive.</param>
+/// <param name="Plan">The objects that would arrive; null if the source cannot be read.</param>
 /// <param name="Findings">Obstacles and differences.</param>
 /// <param name="Regions">The regions of the target, the primary one first.</param>
-internal sealed record MoveCheck(MovePlan Plan, ImmutableArray<Finding> Findings, ImmutableArray<string> Regions)
+internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Findings, ImmutableArray<string> Regions)
 {
     /// <summary>Checks a move that has not begun. Both sides stay as they are.</summary>
     public static async Task<MoveCheck> RunAsync(Move move, CancellationToken cancellation)
     {
         await using var source = await move.Source.OpenAsync(cancellation);
-        var findings = (await SourceFindings.ReadAsync(source)).AddRange(await SourceFindings.ReadSettingsAsync(move.Source, cancellation));
-        if (await move.Slot.ExistsAsync(source))
+        var findings = await SourceFindings.ReadAsync(move.Source, source);
+        if (!move.Source.IsStandby && await move.Slot.ExistsAsync(source))
         {
-            throw new CommandFailedException(
-                ExitCodes.Failed, $"the source has the slot {move.Slot.Name} of another move into a database {move.Target.Name}",
+            throw MoveFailures.Stop(
+                $"the source has the slot {move.Slot.Name} of another move into a database {move.Target.Name}",
                 "finish that move, or give it up with --abort");
         }
 
-        // Without the rights of the owners, nothing more can be read.
-        if (await source.ValueAsync(
-            $"SELECT 1 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'r' AND {SourceTable.UserSchema} "
-            + "AND NOT has_table_privilege(c.oid, 'SELECT')") is not null)
+        if (await SourceFindings.ReadUnreadableAsync(source) is [_, ..] unreadable)
         {
-            return new(new(new(ImmutableDictionary<string, string>.Empty), [], [], []), findings, []);
+            return new(null, [.. findings, .. unreadable], []);
         }
 
-        var schema = await SourceSchema.ReadAsync(source);
-        var tables = await SourceTable.ReadAllAsync(source, move.Source.Version);
-        move.Localities?.CheckNames(tables);
-        var objects = await SchemaDump.ReadAsync(move.Source, move.PgDump, cancellation);
-        if (await schema.FindChangesAsync(source) is [_, ..] changed)
-        {
-            throw new CommandFailedException(
-                ExitCodes.Failed, $"the schema of the source was changed while it was read: {AmountText.Some(changed)}", "try again");
-        }
-
-        var trial = new SchemaTrial(move, tables);
-        var regions = await TryAsync(move, trial, objects, cancellation);
-        var accepted = trial.Accepted.ToLookup(static one => one.Object.Kind, static one => one.Object, StringComparer.Ordinal);
-        var plan = new MovePlan(
-            schema,
-            [.. trial.Accepted.SelectMany(static accepted => accepted.Steps)],
-            [.. tables.Where(table => accepted[DumpedObject.Table].Any(dumped => dumped.Defines(table)))],
-            [.. accepted[DumpedObject.Sequence].Select(static dumped => SqlText.Qualified(dumped.Schema, dumped.Name))]);
-        var largeRows = await SourceFindings.ReadLargeRowsAsync(source, plan.Tables);
-        return new(plan, [.. findings, .. trial.Findings, .. largeRows, .. SourceFindings.OfUnfollowed(plan.Tables)], regions);
-    }
-
-    /// <summary>Returns the reason why the move cannot begin; null if it can.</summary>
-    public CommandFailedException? RefusalOf(Move move) =>
-        Findings.Any(static finding => finding.Kind == FindingKind.Prevents)
-            ? new(ExitCodes.Failed, "the move cannot begin", "apply the cures above")
-            : !move.IsPartial && Findings.Any(static finding => finding.Kind == FindingKind.DoesNotArrive)
-            ? new(ExitCodes.Failed, "some objects would not arrive", "apply the cures above, or move the others with --partial")
-            : null;
-
-    private static async Task<ImmutableArray<string>> TryAsync(
-        Move move, SchemaTrial trial, ImmutableArray<DumpedObject> objects, CancellationToken cancellation)
-    {
         // A transaction cannot create a database.
-        var database = move.Target;
-        var scratch = await database.ExistsAsync(cancellation) ? null : database with { Name = $"geo_move_check_{Guid.NewGuid():N}" };
+        var scratch = await move.Target.ExistsAsync(cancellation) ? null : move.Target with { Name = $"geo_move_check_{Guid.NewGuid():N}" };
         try
         {
-            await (scratch?.CreateAsync(cancellation) ?? Task.CompletedTask);
-            await using var target = await (scratch ?? database).OpenAsync(cancellation);
-            if (await target.ListAsync(
-                "SELECT relname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "
-                + $"WHERE relkind IN ('r', 'v', 'S') AND {SourceTable.UserSchema} ORDER BY 1") is [_, ..] names)
+            if (scratch is not null)
             {
-                throw new CommandFailedException(
-                    ExitCodes.Failed, $"the database {database.Name} has {AmountText.Some(names)}, and a move begins in an empty one",
-                    "if its move has finished, nothing is left to do; otherwise name another database");
+                await scratch.CreateAsync(cancellation);
             }
 
-            await trial.RunAsync(target, objects);
-            var regions = await target.QueryAsync("SHOW REGIONS FROM DATABASE");
-            return [.. regions.OrderByDescending(static row => row[2] == "t").Select(static row => row[1]!)];
+            return await TryAsync(move, source, scratch ?? move.Target, findings);
         }
         finally
         {
@@ -91,4 +46,108 @@ internal sealed record MoveCheck(MovePlan Plan, ImmutableArray<Finding> Findings
             }
         }
     }
+
+    /// <summary>Returns the reason why the move cannot begin; null if it can.</summary>
+    public CommandFailedException? RefusalOf(Move move)
+    {
+        if (Findings.Any(static finding => finding.Kind == FindingKind.Prevents))
+        {
+            return MoveFailures.Stop("the move cannot begin", "apply the fixes above");
+        }
+
+        return !move.IsPartial && Findings.Any(static finding => finding.Kind == FindingKind.DoesNotArrive)
+            ? MoveFailures.Stop("some objects would not arrive", "apply the fixes above, or leave all these objects out with --partial")
+            : null;
+    }
+
+    private static async Task<MoveCheck> TryAsync(
+        Move move, DatabaseConnection source, TargetDatabase database, ImmutableArray<Finding> known)
+    {
+        var causes = await Causes.CreateAsync(source);
+        var (schema, objects, tables) = await ReadAsync(move, source, causes);
+        await using var target = await database.OpenAsync(source.Cancellation);
+        await RefuseUsedAsync(target, database.Name);
+        var regions = (await target.QueryAsync("SHOW REGIONS FROM DATABASE")).OrderByDescending(static row => row[2] == "t");
+        var settingNames = SourceSettings.FindNames(objects);
+        var settings = await SettingTrial.RunAsync(move, database, settingNames, source.Cancellation);
+
+        var trial = new SchemaTrial(move, target, objects, tables);
+        await target.ExecuteAsync(MoveState.Begin);
+        await trial.CreateAsync(SchemaStage.Tables);
+        var rows = await UnusualRows.TryAsync(move, trial.Tables, source, target);
+        await trial.CreateAsync(SchemaStage.Switch);
+        await trial.TryCodeAsync(settings.SearchPath);
+        await new ObstacleSearch(target, causes).RunAsync(objects, trial.Missing);
+        await target.ExecuteAsync("ROLLBACK");
+
+        var findings = LeaveOut(
+            move,
+            [
+                .. known, .. await SourceFindings.ReadForeignAsync(source, trial.Tables, trial.Sequences), .. rows, .. causes.Findings,
+                .. tables.Where(table => !objects.Any(dumped => dumped.Defines(table))).Select(OfUndumped), .. trial.Findings,
+                .. await SourceFindings.ReadUnfollowedAsync(source, trial.Tables), .. settings.Findings,
+            ]);
+        var kept = findings.RemoveAll(static one => !one.StaysBehind && one.Kind != FindingKind.CanFail);
+        var plan = new MovePlan(schema, trial.Steps, trial.Tables, trial.Sequences, move.Localities?.Lines ?? [], settingNames, kept);
+        if (move.LeftOut.Except(plan.ListLeftBehind(), StringComparer.Ordinal).ToList() is [_, ..] unknown)
+        {
+            throw CommandFailedException.Usage(
+                $"--leave-out names objects that the source does not have: {AmountText.Some(unknown)}",
+                "write each as --check does, such as 'table public.logs', 'column public.places at' or 'trigger public.orders audit'");
+        }
+
+        return new(plan, findings, [.. regions.Select(static row => row[1]!)]);
+    }
+
+    // The tables must be those of the dump, so they are read before and after it.
+    private static async Task<(SourceSchema, ImmutableArray<DumpedObject>, ImmutableArray<SourceTable>)> ReadAsync(
+        Move move, DatabaseConnection source, Causes causes)
+    {
+        var tables = await SourceTable.ReadAllAsync(source, move.Source.Version);
+        move.Localities?.CheckNames(tables);
+        var (schema, objects) = await SourceSchema.ReadAsync(move, source.Cancellation);
+        if (!Describe(tables).SequenceEqual(Describe(await SourceTable.ReadAllAsync(source, move.Source.Version))))
+        {
+            throw MoveFailures.Stop("the tables of the source were changed while they were read", "run the command again");
+        }
+
+        var parts = new LeftOutParts(move.LeftOut, causes);
+        foreach (var (number, dumped) in objects.Index().Where(static one => one.Item.Kind == DumpedObject.Table))
+        {
+            if (tables.FirstOrDefault(dumped.Defines) is { } table)
+            {
+                var (definition, rest) = parts.RemoveFrom(dumped, table);
+                (objects, tables) = (objects.SetItem(number, definition), tables.Replace(table, rest));
+            }
+        }
+
+        return (schema, objects, tables);
+
+        static IEnumerable<(string, FollowObstacle, SourceColumn)> Describe(IEnumerable<SourceTable> all) =>
+            all.SelectMany(static table => table.Columns.Select(column => (table.Name, table.Obstacle, column)));
+    }
+
+    private static async Task RefuseUsedAsync(DatabaseConnection target, string database)
+    {
+        if (await target.ListAsync(
+            "SELECT relname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "
+            + $"WHERE relkind IN ('r', 'v', 'S') AND {SourceTable.UserSchema} ORDER BY 1") is [_, ..] names)
+        {
+            throw MoveFailures.Stop(
+                $"the database {database} has {AmountText.Some(names)}, and a move begins in an empty one",
+                "if its move has finished, nothing is left to do; otherwise name another database");
+        }
+    }
+
+    private static Finding OfUndumped(SourceTable table) => new(
+        FindingKind.DoesNotArrive, $"table {table.Schema}.{table.Table}", "it belongs to an extension",
+        "copy the rows that you need into a table of your own, or name it with --leave-out");
+
+    // An object that the user leaves out is no obstacle, whatever else is wrong with it.
+    private static ImmutableArray<Finding> LeaveOut(Move move, IEnumerable<Finding> findings) =>
+    [
+        .. from finding in findings
+           let isLeftOut = finding.Kind <= FindingKind.DoesNotArrive && move.LeftOut.Contains(finding.Subject, StringComparer.Ordinal)
+           select isLeftOut ? finding with { Kind = FindingKind.IsLeftOut, Reason = null, Fix = null } : finding,
+    ];
 }

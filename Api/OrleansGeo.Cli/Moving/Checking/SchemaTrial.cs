@@ -8,89 +8,88 @@ namespace OrleansGeo.Cli.Moving.Checking;
 /// Creates the source's objects on the target in a transaction that is rolled back. So the target itself says what it accepts, and no
 /// list in this program can be outdated.
 /// </summary>
-internal sealed class SchemaTrial(Move move, ImmutableArray<SourceTable> tables)
+internal sealed class SchemaTrial(
+    Move move, DatabaseConnection target, ImmutableArray<DumpedObject> objects, ImmutableArray<SourceTable> tables)
 {
     private const string Creation = "CREATE ";
+    private const string CodeFix = "change the code (docs/compatibility.md lists the alternatives), or test it in a rehearsal";
 
     private readonly List<Finding> _findings = [];
     private readonly List<(DumpedObject Object, ImmutableArray<SchemaStep> Steps)> _accepted = [];
+    private readonly Dictionary<DumpedObject, PostgresException?> _missing = [];
 
+    /// <summary>The localities that are refused, and the code that can fail.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
 
-    /// <summary>The objects that would arrive, with their steps.</summary>
-    public IReadOnlyList<(DumpedObject Object, ImmutableArray<SchemaStep> Steps)> Accepted => _accepted;
+    /// <summary>The objects that stay behind, with their errors; null for an object that the user leaves out.</summary>
+    public IReadOnlyDictionary<DumpedObject, PostgresException?> Missing => _missing;
 
-    /// <summary>Tries objects in a database that is empty.</summary>
-    public async Task RunAsync(DatabaseConnection target, ImmutableArray<DumpedObject> objects)
+    /// <summary>The steps of the objects that would arrive, in the order of their stages.</summary>
+    public ImmutableArray<SchemaStep> Steps => [.. _accepted.SelectMany(static one => one.Steps).OrderBy(static step => step.Stage)];
+
+    /// <summary>The tables that would arrive.</summary>
+    public ImmutableArray<SourceTable> Tables => [.. Accepted(DumpedObject.Table).Select(TableOf).OfType<SourceTable>()];
+
+    /// <summary>The sequences that would arrive.</summary>
+    public ImmutableArray<string> Sequences =>
+        [.. Accepted(DumpedObject.Sequence).Select(static dumped => SqlText.Qualified(dumped.Schema, dumped.Name))];
+
+    /// <summary>Tries the objects of a stage.</summary>
+    public async Task CreateAsync(SchemaStage stage)
     {
-        await target.ExecuteAsync(MoveState.Begin);
-        foreach (var (number, (dumped, steps)) in SchemaStep.Plan(objects, LocalityOf).Index())
+        var planned = SchemaStep.Plan(objects, LocalityOf).Index().Where(one => one.Item.Steps[0].Stage == stage);
+        foreach (var (number, (dumped, steps)) in planned)
         {
             move.Progress.Show($"Checking: {number} of {objects.Length} objects");
-            if (await TryAsync(target, steps[0].Statements) is not { } error)
+            if (move.LeftOut.Contains(dumped.Title, StringComparer.Ordinal))
+            {
+                _missing[dumped] = null;
+            }
+            else if (await target.TryAsync(steps[0].Statements) is not { } error)
             {
                 _accepted.Add((dumped, steps));
             }
-            else if (LocalityOf(dumped) is not null && await TryAsync(target, dumped.Statements) is null)
+            else if (LocalityOf(dumped) is not null && await target.TryAsync(dumped.Statements) is null)
             {
                 _findings.Add(new(FindingKind.Prevents, dumped.Title, error.MessageText, "change its line in the file of localities"));
             }
             else
             {
-                _findings.Add(new(FindingKind.DoesNotArrive, dumped.Title, error.MessageText, CureOf(error)));
+                _missing[dumped] = error;
             }
         }
-
-        await TryBodiesAsync(target);
-        await target.ExecuteAsync("ROLLBACK");
     }
 
-    private static string CureOf(PostgresException error) => error.Hint ?? error.SqlState switch
+    /// <summary>
+    /// Creates the functions and triggers again, and lets the target examine their code. A function is first created before the tables that
+    /// it uses, so that is possible only now.
+    /// </summary>
+    public async Task TryCodeAsync(string searchPath)
     {
-        PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedObject or PostgresErrorCodes.UndefinedFunction =>
-            "OrleansGeo lacks what it needs, or that would not arrive either; replace that, or leave both out with --partial",
-        _ => "replace it on the source (docs/compatibility.md lists the alternatives), or leave it out with --partial",
-    };
-
-    private static async Task<PostgresException?> TryAsync(DatabaseConnection target, IEnumerable<string> statements)
-    {
-        await target.ExecuteAsync("SAVEPOINT trial");
-        PostgresException? error = null;
-        try
-        {
-            foreach (var statement in statements)
-            {
-                await target.ExecuteAsync(statement);
-            }
-        }
-        catch (PostgresException refused) when (!MoveFailures.IsTemporary(refused))
-        {
-            error = refused;
-        }
-
-        await target.ExecuteAsync(error is null ? "RELEASE trial" : "ROLLBACK TO trial; RELEASE trial");
-        return error;
-    }
-
-    // A function is created before the tables that it uses, so its body can be checked only now. Notices name what a call can lack.
-    private async Task TryBodiesAsync(DatabaseConnection target)
-    {
-        await target.ExecuteAsync("SET LOCAL check_function_bodies = on; SET LOCAL search_path = public");
+        await target.ExecuteAsync($"""
+            SAVEPOINT code; SET LOCAL check_function_bodies = on; SET LOCAL plpgsql.extra_warnings = 'all';
+            SET LOCAL search_path = {searchPath}
+            """);
         var reasons = new List<string>();
         target.Notice += (_, sent) => reasons.Add(sent.Notice.MessageText);
-        foreach (var (routine, _) in _accepted.Where(static accepted => accepted.Object.Kind is "FUNCTION" or "PROCEDURE"))
+        foreach (var code in Accepted("FUNCTION", "PROCEDURE", DumpedObject.Trigger))
         {
-            if (await TryAsync(target, [$"{Creation}OR REPLACE {routine.Statements[0][Creation.Length..]}"]) is { } error)
+            if (await target.TryAsync([$"{Creation}OR REPLACE {code.Statements[0][Creation.Length..]}"], keeps: false) is { } error)
             {
                 reasons.Add($"its calls fail: {error.MessageText}");
             }
 
-            _findings.AddRange(reasons.Select(reason => new Finding(
-                FindingKind.Differs, routine.Title, reason, "change its body (docs/compatibility.md lists the alternatives)")));
+            _findings.AddRange(reasons.Select(reason => new Finding(FindingKind.CanFail, code.Title, reason, CodeFix)));
             reasons.Clear();
         }
+
+        await target.ExecuteAsync("ROLLBACK TO code");
     }
 
-    private string? LocalityOf(DumpedObject dumped) =>
-        dumped.Kind == DumpedObject.Table && tables.FirstOrDefault(dumped.Defines) is { } table ? move.Localities?.Of(table) : null;
+    private IEnumerable<DumpedObject> Accepted(params string[] kinds) =>
+        _accepted.Select(static one => one.Object).Where(dumped => kinds.Contains(dumped.Kind, StringComparer.Ordinal));
+
+    private SourceTable? TableOf(DumpedObject dumped) => dumped.Kind == DumpedObject.Table ? tables.FirstOrDefault(dumped.Defines) : null;
+
+    private string? LocalityOf(DumpedObject dumped) => TableOf(dumped) is { } table ? move.Localities?.Of(table) : null;
 }

@@ -2,143 +2,157 @@ using OrleansGeo.Cli.Moving.Source;
 
 namespace OrleansGeo.Cli.Moving.Checking;
 
-/// <summary>Finds what matters for a move in the source's settings, rights and rows.</summary>
+/// <summary>Finds what matters for a move in the source's server, rights and database.</summary>
 internal static class SourceFindings
 {
     // Each query returns a subject and a reason for each finding.
-    private static readonly (FindingKind Kind, string Cure, string Query)[] s_rules =
+    private static readonly Rule[] s_ofDatabase =
     [
-        (FindingKind.Prevents, "give the address of the primary server",
-            "SELECT 'the source', 'it is a standby' WHERE pg_is_in_recovery()"),
-        (FindingKind.Prevents, "ALTER SYSTEM SET wal_level = logical, and restart PostgreSQL",
-            "SELECT name, format('it is %s, so the log does not have the rows', setting) FROM pg_settings "
-            + "WHERE name = 'wal_level' AND setting <> 'logical'"),
-        (FindingKind.Prevents, "raise it, and restart PostgreSQL", """
-            SELECT name, format('a move needs 2, and %s of %s are in use', used, setting)
-            FROM pg_settings JOIN (VALUES ('max_replication_slots', (SELECT count(*) FROM pg_replication_slots)),
-                ('max_wal_senders', (SELECT count(*) FROM pg_stat_replication))) u (name, used) USING (name)
-            WHERE setting::int < used + 2
-            """),
-        (FindingKind.Prevents, "ALTER ROLE … REPLICATION", """
-            SELECT format('user %I', rolname), 'it may not read the log' FROM pg_roles WHERE rolname = current_user
-                AND NOT rolsuper AND NOT rolreplication
-                AND NOT EXISTS (SELECT FROM pg_roles r WHERE r.rolname = 'rds_replication' AND pg_has_role(r.oid, 'USAGE'))
-            """),
-        (FindingKind.Prevents, "GRANT CREATE ON DATABASE …, which a publication needs", """
-            SELECT format('user %I', current_user), 'it may not create objects'
-            WHERE NOT has_database_privilege(current_database(), 'CREATE')
-            """),
-        (FindingKind.Prevents, "connect as the owner, or GRANT its role to your user", $"""
-            SELECT format('user %I', current_user),
-                format('it does not have the rights of %s, which owns tables or sequences', relowner::regrole)
-            FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-            WHERE relkind IN ('r', 'S') AND {SourceTable.UserSchema} AND NOT pg_has_role(relowner, 'USAGE') GROUP BY relowner
-            """),
-        (FindingKind.Prevents, "rename it",
+        new(FindingKind.Prevents, "rename it",
             "SELECT 'schema geo_move', 'a move records its progress under this name' FROM pg_namespace WHERE nspname = 'geo_move'"),
-        (FindingKind.DoesNotArrive, "store them in bytea columns, or as files",
-            "SELECT 'large objects', format('OrleansGeo has none, and the source has %s', count(*)) FROM pg_largeobject_metadata "
-            + "HAVING count(*) > 0"),
-        (FindingKind.DoesNotArrive, "give it a column, or drop it", $"""
+        new(FindingKind.DoesNotArrive, "store them in bytea columns, or as files",
+            $"SELECT '{SourceSchema.LargeObjects}', format('OrleansGeo has none, and the source has %s', count(*)) "
+            + "FROM pg_largeobject_metadata HAVING count(*) > 0"),
+        new(FindingKind.DoesNotArrive, "give it a column, or drop it", $"""
             SELECT format('the rows of %s', c.oid::regclass), 'the table has no columns'
             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'r' AND {SourceTable.UserSchema}
                 AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)
             """),
-        (FindingKind.Differs, "give COLLATE \"und-x-icu\" to the columns whose order people see", """
-            SELECT format('collation %s', locale), 'OrleansGeo orders texts by code points, so Z comes before a'
+        new(FindingKind.Differs, "give COLLATE \"und-x-icu\" to the columns whose order people see", """
+            SELECT format('collation %s', locale), 'OrleansGeo orders strings by code points, so Z comes before a'
             FROM (SELECT coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale', datcollate) AS locale
                 FROM pg_database d WHERE datname = current_database()) l
             WHERE locale !~* '^(C|POSIX|C[.]UTF-?8|PG_UNICODE_FAST)$'
             """),
-        (FindingKind.Differs, "if that matters, create the database yourself, with LC_CTYPE \"C\"", """
+        new(FindingKind.Differs, "if that matters, create the database yourself, with LC_CTYPE \"C\"", """
             SELECT format('locale %s', datctype), 'lower, upper and ILIKE of OrleansGeo also know the case of letters outside ASCII'
             FROM pg_database WHERE datname = current_database() AND datctype IN ('C', 'POSIX')
             """),
-        (FindingKind.Differs, "repeat it with ALTER DATABASE … SET, if the application needs it", """
-            SELECT format('setting %s', split_part(setting, '=', 1)), format('%s has its own value, which is not moved',
-                CASE setrole WHEN 0 THEN 'the database' ELSE 'the user ' || setrole::regrole END)
-            FROM pg_db_role_setting, unnest(setconfig) setting
-            WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+        new(FindingKind.Differs, "check the code that counts bytes, and let the application write only valid characters", """
+            SELECT format('encoding %s', setting), 'OrleansGeo stores UTF-8. It refuses other bytes, and lengths in bytes can differ'
+            FROM pg_settings WHERE name = 'server_encoding' AND setting <> 'UTF8'
             """),
-        (FindingKind.Differs, "give each application an API key with the right that it needs", $"""
+        new(FindingKind.Differs, "give each application an API key with the right that it needs", $"""
             SELECT 'owners and grants', 'they are not moved: a key of OrleansGeo has its right for a whole database'
-            FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relacl IS NOT NULL AND {SourceTable.UserSchema} LIMIT 1
+            FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE {SourceTable.UserSchema}
+                AND (relacl IS NOT NULL OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attacl IS NOT NULL)) LIMIT 1
             """),
-        (FindingKind.Differs, "let them follow a change feed of OrleansGeo",
-            "SELECT format('publication %I', pubname), 'OrleansGeo has no logical replication for its subscribers' FROM pg_publication"),
+        new(FindingKind.Differs, "let them follow a change feed of OrleansGeo", """
+            SELECT format('publication %I', pubname), 'OrleansGeo has no logical replication for its subscribers'
+            FROM pg_publication WHERE pubname !~ '^geo_move_'
+            """),
+        new(FindingKind.Differs, "write its rows to OrleansGeo in another way", """
+            SELECT format('subscription %I', subname), 'it is not moved, so its tables get no further rows'
+            FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database()
+            """),
     ];
 
-    /// <summary>Returns what would prevent a move, and what would be different after it.</summary>
-    public static async Task<ImmutableArray<Finding>> ReadAsync(DatabaseConnection source)
+    /// <summary>Returns what would prevent or interrupt a move, and what would be different after it.</summary>
+    public static Task<ImmutableArray<Finding>> ReadAsync(SourceDatabase database, DatabaseConnection source) =>
+        ApplyAsync([.. OfServer(database), StandbyRole(database), .. s_ofDatabase], source);
+
+    /// <summary>Returns a finding for each owner of tables that pg_dump cannot read.</summary>
+    public static Task<ImmutableArray<Finding>> ReadUnreadableAsync(DatabaseConnection source) => ReadOwnersAsync(source, $"""
+        relkind IN ('r', 'p') AND NOT (has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE'))
+            AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+        """);
+
+    /// <summary>Returns a finding for each owner of tables that cannot be published, or of sequences that cannot be read.</summary>
+    public static Task<ImmutableArray<Finding>> ReadForeignAsync(
+        DatabaseConnection source, IEnumerable<SourceTable> tables, IEnumerable<string> sequences) => ReadOwnersAsync(source, $"""
+        (c.oid = ANY (ARRAY[{SqlText.Literals(tables.Where(static one => one.IsFollowed).Select(static one => one.Sql))}]::regclass[])
+                AND NOT pg_has_role(relowner, 'USAGE'))
+            OR (c.oid = ANY (ARRAY[{SqlText.Literals(sequences)}]::regclass[]) AND NOT has_table_privilege(c.oid, 'SELECT'))
+        """);
+
+    /// <summary>Fails if the source would count the stream as a synchronous standby.</summary>
+    public static async Task RefuseStandbyRoleAsync(SourceDatabase database, DatabaseConnection source)
     {
-        var findings = new List<Finding>();
-        foreach (var (kind, cure, query) in s_rules)
+        if (await ApplyAsync([StandbyRole(database)], source) is [var finding])
         {
-            findings.AddRange((await source.QueryAsync(query)).Select(row => new Finding(kind, row[0]!, row[1]!, cure)));
+            throw MoveFailures.Stop($"{finding.Subject}: {finding.Reason}", $"{finding.Fix}, and run the command again");
         }
-
-        return [.. findings];
-    }
-
-    /// <summary>Returns the findings in the settings that sessions of the application have.</summary>
-    public static async Task<ImmutableArray<Finding>> ReadSettingsAsync(SourceDatabase source, CancellationToken cancellation)
-    {
-        // The other connections of a move replace them.
-        var settings = source.Address.ToSettings();
-        settings.Options = "";
-        await using var connection = await DatabaseConnection.OpenAsync(settings, cancellation);
-        var findings = (await connection.ListAsync($"""
-            SELECT format('column %s.%I', c.oid::regclass, attname)
-            FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
-            JOIN pg_type t ON t.oid = atttypid
-            WHERE relkind = 'r' AND {SourceTable.UserSchema} AND 'money'::regtype IN (t.oid, typbasetype, typelem)
-                AND scale(1::money::numeric) <> 2
-            """)).Select(static column => new Finding(
-                FindingKind.Prevents, column, "money of OrleansGeo has two decimals, and that of your lc_monetary has not",
-                "change its type to numeric"));
-        return await connection.ValueAsync("SHOW TimeZone") is not ("UTC" or "Etc/UTC" or "GMT") and var zone
-            ? [.. findings, new(FindingKind.Differs, $"time zone {zone}", "the target has UTC", $"ALTER DATABASE … SET TIME ZONE '{zone}'")]
-            : [.. findings];
     }
 
     /// <summary>Returns a finding for each table that is not followed.</summary>
-    public static IEnumerable<Finding> OfUnfollowed(IEnumerable<SourceTable> tables)
+    public static async Task<ImmutableArray<Finding>> ReadUnfollowedAsync(DatabaseConnection source, ImmutableArray<SourceTable> tables)
     {
-        foreach (var table in tables.Where(static table => !table.IsFollowed))
+        var unfollowed = tables.RemoveAll(static table => table.IsFollowed);
+        var sizes = await SourceTable.ReadSizesAsync(source, unfollowed);
+        return [.. unfollowed.Select(FindingOf)];
+
+        Finding FindingOf(SourceTable table)
         {
-            var (reason, cure) = table.Obstacle switch
+            var (reason, fix) = table.Obstacle switch
             {
                 FollowObstacle.Unlogged => ("it is unlogged", $"ALTER TABLE {table.Name} SET LOGGED"),
                 FollowObstacle.GeneratedIdentity => ("its replica identity has a generated column", "give it a key without one"),
                 _ => ("it has no primary key or other replica identity", $"ALTER TABLE {table.Name} REPLICA IDENTITY FULL"),
             };
-            yield return new(FindingKind.IsNotFollowed, $"table {table.Name} ({AmountText.Bytes(table.Bytes)})", reason, cure);
+            return new(FindingKind.IsNotFollowed, $"table {table.Name} ({AmountText.Bytes(sizes[table.Name])})", reason, fix);
         }
     }
 
-    /// <summary>Finds rows that are too large. It reads the tables that have values out of line, but not those values.</summary>
-    public static async Task<ImmutableArray<Finding>> ReadLargeRowsAsync(DatabaseConnection source, IEnumerable<SourceTable> tables)
+    private static Rule[] OfServer(SourceDatabase database) =>
+    [
+        new(FindingKind.Prevents, "give the address of the primary server",
+            "SELECT 'the source', 'it is a standby' WHERE pg_is_in_recovery()"),
+        new(FindingKind.Prevents, $"{database.Service.Set(database.Service.LogicalSetting)}, and restart the server",
+            "SELECT name, format('it is %s, so the log does not have the rows', setting) FROM pg_settings "
+            + "WHERE name = 'wal_level' AND setting <> 'logical'"),
+        new(FindingKind.Prevents, $"{database.Service.Set("a higher value")}, and restart the server", """
+            SELECT name, format('a move needs 2, and %s of %s are in use', used, setting)
+            FROM pg_settings JOIN (VALUES ('max_replication_slots', (SELECT count(*) FROM pg_replication_slots)),
+                ('max_wal_senders', (SELECT count(*) FROM pg_stat_replication))) u (name, used) USING (name)
+            WHERE setting::int < used + 2
+            """),
+        new(FindingKind.Prevents, database.Service.GrantReplication(database.User), $"""
+            SELECT format('user %I', rolname), 'it may not read the log' FROM pg_roles
+            WHERE rolname = session_user AND NOT {database.Service.MayReplicate}
+            """),
+        new(FindingKind.Prevents,
+            $"GRANT CREATE ON DATABASE {QuotedNames.Quote(database.Route.Address["dbname"]!)} TO {QuotedNames.Quote(database.User)}", """
+            SELECT format('user %I', current_user), 'it may not create a publication'
+            WHERE NOT has_database_privilege(current_database(), 'CREATE')
+            """),
+        new(FindingKind.CanInterrupt, $"keep the command running, or {database.Service.Set("idle_replication_slot_timeout = 0")}", """
+            SELECT name, format('PostgreSQL invalidates the slot if no command runs for %s', current_setting(name))
+            FROM pg_settings WHERE name = 'idle_replication_slot_timeout' AND setting <> '0'
+            """),
+        new(FindingKind.CanInterrupt, "avoid a failover during the move", $"""
+            SELECT 'a failover', 'before version 17, a standby of PostgreSQL does not keep the slot' WHERE {database.Version} < 17
+                AND EXISTS (SELECT FROM pg_stat_replication r WHERE NOT EXISTS (
+                    SELECT FROM pg_replication_slots WHERE active_pid = r.pid AND slot_type = 'logical'))
+            """),
+    ];
+
+    private static Rule StandbyRole(SourceDatabase database) => new(
+        FindingKind.Prevents, database.Service.Set("synchronous_standby_names to the names of the standbys"), $"""
+        SELECT name, 'the move would count as a synchronous standby, so a commit could return before a real standby has it'
+        FROM pg_settings WHERE name = 'synchronous_standby_names' AND setting ~* '[*]|"{DatabaseConnection.Application}"'
+        """);
+
+    private static Task<ImmutableArray<Finding>> ReadOwnersAsync(DatabaseConnection source, string condition) => ApplyAsync(
+        [
+            new(FindingKind.Prevents, "connect as the owner, or GRANT its role to your user", $"""
+                SELECT format('user %I', current_user), format('it lacks the rights of %s, which owns %s',
+                    relowner::regrole, min(c.oid::regclass::text) || CASE count(*) WHEN 1 THEN '' ELSE ' and others' END)
+                FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+                WHERE {SourceTable.UserSchema} AND ({condition}) GROUP BY relowner
+                """),
+        ],
+        source);
+
+    private static async Task<ImmutableArray<Finding>> ApplyAsync(IEnumerable<Rule> rules, DatabaseConnection source)
     {
         var findings = new List<Finding>();
-        foreach (var table in tables)
+        foreach (var (kind, fix, query) in rules)
         {
-            var size = await source.ValueAsync($"""
-                SELECT string_agg(format('coalesce(%s(%I), 0)::bigint', CASE WHEN atttypid IN ('text'::regtype, 'varchar'::regtype,
-                    'bytea'::regtype) THEN 'octet_length' ELSE 'pg_column_size' END, attname), ' + ')
-                FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attlen = -1 AND NOT attisdropped
-                WHERE c.oid = {table.Oid} AND pg_relation_size(reltoastrelid) > 0
-                """);
-            if (size is not null
-                && await source.ValueAsync($"SELECT count(*) FROM ONLY {table.Sql} WHERE {size} > {GeoLimits.LargeRowBytesMax}")
-                    is not "0" and var count)
-            {
-                findings.Add(new(
-                    FindingKind.Prevents, $"table {table.Name}",
-                    $"a row of OrleansGeo has at most {GeoLimits.LargeRowBytesMax >> 20} MiB; larger rows: {count}",
-                    "split their values into several rows, or store them as files"));
-            }
+            findings.AddRange((await source.QueryAsync(query)).Select(row => new Finding(kind, row[0]!, row[1]!, fix)));
         }
 
         return [.. findings];
     }
+
+    private sealed record Rule(FindingKind Kind, string Fix, string Query);
 }

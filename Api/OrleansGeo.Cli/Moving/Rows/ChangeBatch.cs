@@ -1,19 +1,18 @@
 using Npgsql;
-using NpgsqlTypes;
 using OrleansGeo.Cli.Moving.Source;
 using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving.Rows;
 
 /// <summary>One transaction of the target that has one or more whole transactions of the source.</summary>
-internal sealed class ChangeBatch(DatabaseConnection target, MoveState state)
+internal sealed class ChangeBatch(DatabaseConnection source, DatabaseConnection target, MoveState state)
 {
     // Far below what a transaction keeps in memory. Above that, it would copy its tables.
     private const int WeightMax = 4 << 20;
     private const int ChangeWeight = 256;
     private const int UnchangedWeight = 64 << 10;
 
-    private readonly Dictionary<uint, (SourceTable Table, TableChanges Changes)> _pending = [];
+    private readonly Dictionary<MovedTable, TableChanges> _pending = [];
     private long _pendingWeight;
     private bool _hasBegun;
 
@@ -21,15 +20,15 @@ internal sealed class ChangeBatch(DatabaseConnection target, MoveState state)
     public bool IsFull { get; private set; }
 
     /// <summary>Adds the change of a row. The changes of a large transaction are written in parts.</summary>
-    public async ValueTask AddAsync(Change.Row change)
+    public async ValueTask AddAsync(MovedTable table, Change.Row change)
     {
-        if (!_pending.TryGetValue(change.Table.Oid, out var pending))
+        if (!_pending.TryGetValue(table, out var changes))
         {
-            _pending[change.Table.Oid] = pending = (change.Table, TableChanges.Of(change.Table));
+            _pending[table] = changes = TableChanges.Of(table.Source);
         }
 
         _pendingWeight += ChangeWeight + (change.New ?? change.Old!).Sum(WeightOf);
-        pending.Changes.Add(change);
+        changes.Add(change);
         if (_pendingWeight >= WeightMax)
         {
             IsFull = true;
@@ -38,18 +37,18 @@ internal sealed class ChangeBatch(DatabaseConnection target, MoveState state)
     }
 
     /// <summary>Removes all rows of a table.</summary>
-    public async Task TruncateAsync(SourceTable table)
+    public async Task TruncateAsync(MovedTable table)
     {
-        _pending.Remove(table.Oid);
+        _pending.Remove(table);
         await BeginAsync();
-        await target.ExecuteAsync($"TRUNCATE {table.Sql}");
+        await target.ExecuteAsync($"TRUNCATE {table.Source.Sql}");
     }
 
-    /// <summary>Commits the changes, and the position after their last transaction.</summary>
-    public async Task CommitAsync(NpgsqlLogSequenceNumber position)
+    /// <summary>Commits the changes, and the name of their last transaction.</summary>
+    public async Task CommitAsync(AppliedTransaction last)
     {
         await WriteAsync();
-        await state.CommitAsync(target, MoveState.SetPosition(position));
+        await state.CommitAsync(target, state.SetApplied(last));
     }
 
     private static int WeightOf(string? value) => value is Change.Unchanged ? UnchangedWeight : value?.Length ?? 0;
@@ -58,24 +57,35 @@ internal sealed class ChangeBatch(DatabaseConnection target, MoveState state)
     private async Task WriteAsync()
     {
         await BeginAsync();
-        foreach (var (table, changes) in _pending.Values)
+        foreach (var (table, changes) in _pending)
         {
-            await MoveFailures.NameAsync($"a change of {table.Name}", async () =>
+            if (!table.Remaining.IsEmpty)
             {
-                try
-                {
-                    await changes.WriteAsync(target);
-                }
-                catch (PostgresException failed) when (failed.SqlState == PostgresErrorCodes.UniqueViolation)
-                {
-                    throw new TablesDifferException(
-                        [table], $"{table.Name} has a row that the source lacks: {MoveFailures.Describe(failed)}");
-                }
-            });
+                await ((KeyedChanges)changes).SkipAsync(table.Remaining.Values, source);
+            }
+
+            await WriteAsync(table.Source, changes);
         }
 
         _pending.Clear();
         _pendingWeight = 0;
+    }
+
+    private async Task WriteAsync(SourceTable table, TableChanges changes)
+    {
+        List<byte[]> lines = [];
+        try
+        {
+            lines = [.. (await changes.DeleteAsync(target)).Select(CopyLine.Encoding.GetBytes)];
+            if (lines.Count > 0)
+            {
+                await target.WriteRowsAsync(table.CopyTarget, CopyLine.DataOf(lines));
+            }
+        }
+        catch (PostgresException failed) when (MoveFailures.IsAboutRows(failed))
+        {
+            throw new RowsRefusedException(table, lines, failed) { IsChange = true };
+        }
     }
 
     private async Task BeginAsync()

@@ -1,23 +1,30 @@
 using System.Globalization;
 using NpgsqlTypes;
 using OrleansGeo.Cli.Moving.Source;
+using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving.Rows;
 
 /// <summary>Applies the transactions of the source. Between its calls, the target is a state that the source has had.</summary>
-/// <param name="stream">The changes.</param>
-/// <param name="newBatch">Creates a transaction of the target.</param>
-/// <param name="copiedAt">For each table, the position of the snapshot from which it was copied. It has all earlier changes.</param>
-/// <param name="time">The clock.</param>
+/// <remarks>
+/// The source may forget only the transactions before the last one that the target has recorded. So every stream must send that one again.
+/// If it does not, the slot was advanced or replaced, or the source has lost commits by a restore or a failover. The follower writes marks,
+/// so that it has a newer transaction to record also while no table is written.
+/// </remarks>
 internal sealed class ChangeFollower(
-    ChangeStream stream, Func<ChangeBatch> newBatch, IReadOnlyDictionary<uint, NpgsqlLogSequenceNumber?> copiedAt, TimeProvider time)
+    ChangeStream stream, MoveState state, DatabaseConnection source, DatabaseConnection target, TimeProvider time)
 {
     private static readonly TimeSpan s_batchTime = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan s_pollTime = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_idleTime = TimeSpan.FromSeconds(5);
     private static readonly NpgsqlLogSequenceNumber s_noEnd = new(ulong.MaxValue);
     private static readonly Task s_never = new TaskCompletionSource().Task;
 
-    private NpgsqlLogSequenceNumber _taken;
+    private readonly Dictionary<string, MovedTable> _tables =
+        state.Tables.ToDictionary(static one => one.Source.Name, StringComparer.Ordinal);
+
+    // The last transaction that was taken and is not recorded yet.
+    private Change.Begin? _taken;
+    private long _recordedAt = time.GetTimestamp();
     private ChangeBatch? _batch;
     private long _batchBeganAt;
     private Task? _waiting;
@@ -33,11 +40,31 @@ internal sealed class ChangeFollower(
 
     private double SecondsBehind => Volatile.Read(ref _oldestAt) is not 0 and var at ? time.GetElapsedTime(at).TotalSeconds : 0;
 
-    /// <summary>Applies exactly the transactions that have committed before a position.</summary>
-    public Task FollowToAsync(NpgsqlLogSequenceNumber end, CancellationToken cancellation) => FollowAsync(end, s_never, cancellation);
+    /// <summary>Skips the transactions that the target has. Returns false if the stream may have a gap. Call it first.</summary>
+    public async Task<bool> ResumeAsync(CancellationToken cancellation)
+    {
+        var mark = await SourceSlot.MarkAsync(source);
+        while (state.Applied is { } applied && await PeekAsync(cancellation) is var next && next.Position < mark
+            && (ulong)next.Position <= applied.Position)
+        {
+            await HasRowsAsync(cancellation);
+            if (new AppliedTransaction((ulong)next.Position, next.Identity) == applied)
+            {
+                return true;
+            }
+        }
 
-    /// <summary>Applies transactions until it is cancelled.</summary>
-    public Task FollowAsync(CancellationToken cancellation) => FollowAsync(s_noEnd, s_never, cancellation);
+        // The next transaction, at the latest the mark, is recorded before any table is copied or compared.
+        BeginBatch();
+        return false;
+    }
+
+    /// <summary>Applies exactly the transactions that have committed before a position, or by default until now.</summary>
+    public async Task FollowToAsync(NpgsqlLogSequenceNumber? end, CancellationToken cancellation)
+    {
+        var mark = await SourceSlot.MarkAsync(source);
+        await FollowAsync(end ?? mark, s_never, cancellation);
+    }
 
     /// <summary>Applies transactions during some other work, and returns its result.</summary>
     public async Task<T> FollowDuringAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
@@ -47,72 +74,143 @@ internal sealed class ChangeFollower(
         return await working.Result;
     }
 
-    private async Task FollowAsync(NpgsqlLogSequenceNumber end, Task stop, CancellationToken cancellation)
+    /// <summary>Returns whether the source has further changes. It does not apply them, so the attempt must then end.</summary>
+    public async Task<bool> FindChangesAsync(CancellationToken cancellation)
     {
-        for (var isDone = false; !isDone;)
+        var mark = await SourceSlot.MarkAsync(source);
+        while ((await PeekAsync(cancellation)).Position < mark)
         {
-            // If no transaction waits after this read, all before that position were taken.
-            var read = stream.Position;
-            var next = stream.Changes.TryPeek(out var change) ? (Change.Begin)change : null;
-            _taken = next is null ? NpgsqlLogSequenceNumber.Larger(_taken, read) : _taken;
-            isDone = (next?.Position ?? _taken) >= end || stop.IsCompleted;
-            if (_batch is not null && (isDone || _batch.IsFull || time.GetElapsedTime(_batchBeganAt) >= s_batchTime))
+            if (await HasRowsAsync(cancellation))
             {
-                await _batch.CommitAsync(_taken);
-                _batch = null;
-            }
-
-            if (_batch is null)
-            {
-                stream.Confirm(_taken);
-                Volatile.Write(ref _oldestAt, next is null ? 0 : next.CommittedAt);
-            }
-
-            if (!isDone)
-            {
-                await (next is null ? WaitAsync(cancellation) : TakeTransactionAsync(next.Position, cancellation));
+                return true;
             }
         }
+
+        return false;
     }
 
-    private async Task TakeTransactionAsync(NpgsqlLogSequenceNumber position, CancellationToken cancellation)
+    private async Task FollowAsync(NpgsqlLogSequenceNumber end, Task stop, CancellationToken cancellation)
     {
         while (true)
         {
-            Change? change;
-            while (!stream.Changes.TryRead(out change))
+            var next = stream.Changes.TryPeek(out var change) ? (Change.Begin)change : null;
+            var isDone = next?.Position >= end || stop.IsCompleted;
+            var isDue = _batch is null
+                ? time.GetElapsedTime(_recordedAt) >= s_idleTime
+                : isDone || _batch.IsFull || time.GetElapsedTime(_batchBeganAt) >= s_batchTime;
+            if (isDue && _taken is { } taken)
             {
-                await stream.Changes.WaitToReadAsync(cancellation);
+                await BeginBatch().CommitAsync(new((ulong)taken.Position, taken.Identity));
+                stream.Confirm(taken.Position);
+                (_batch, _taken, _recordedAt) = (null, null, time.GetTimestamp());
             }
 
-            switch (change)
+            Volatile.Write(ref _oldestAt, _batch is null ? next?.CommittedAt ?? 0 : _oldestAt);
+            if (isDone)
             {
-                case Change.Row row when position >= copiedAt[row.Table.Oid]:
-                    await BatchForChange().AddAsync(row);
-                    break;
-                case Change.Truncation truncation when position >= copiedAt[truncation.Table.Oid]:
-                    await BatchForChange().TruncateAsync(truncation.Table);
-                    break;
-                case Change.Commit commit:
-                    _taken = commit.End;
-                    return;
+                return;
+            }
+
+            if (next is null)
+            {
+                await WaitAsync(stop, cancellation);
+            }
+            else
+            {
+                await TakeTransactionAsync(next, cancellation);
             }
         }
     }
 
-    private ChangeBatch BatchForChange()
+    private async Task TakeTransactionAsync(Change.Begin begin, CancellationToken cancellation)
     {
-        Changes++;
-        _batchBeganAt = _batch is null ? time.GetTimestamp() : _batchBeganAt;
-        return _batch ??= newBatch();
+        while (await ReadAsync(cancellation) is not Change.Commit and var change)
+        {
+            if (change is Change.OfTable ofTable)
+            {
+                Changes++;
+                await TakeAsync(ofTable, BeginBatch());
+            }
+        }
+
+        _taken = begin;
     }
 
-    // The position of the stream moves without a signal.
-    private async Task WaitAsync(CancellationToken cancellation)
+    // A skipped change has a batch too: the next attempt must not apply it to the rows of a later copy.
+    private async ValueTask TakeAsync(Change.OfTable change, ChangeBatch batch)
     {
+        var table = _tables[change.Table.Name];
+        switch (change)
+        {
+            case var _ when table.Progress.Phase == TablePhase.Empty:
+                break;
+            case Change.Row row:
+                await batch.AddAsync(table, row);
+                break;
+            case Change.Truncation:
+                await batch.TruncateAsync(table);
+                break;
+            case Change.Unusable unusable:
+                throw new TablesDifferException([table.Source], $"{table.Source.Name} {unusable.Reason}") { IsExplained = true };
+        }
+    }
+
+    private ChangeBatch BeginBatch()
+    {
+        _batchBeganAt = _batch is null ? time.GetTimestamp() : _batchBeganAt;
+        return _batch ??= new(source, target, state);
+    }
+
+    // Reads a transaction without applying it.
+    private async Task<bool> HasRowsAsync(CancellationToken cancellation)
+    {
+        var hasRows = false;
+        while (await ReadAsync(cancellation) is not Change.Commit and var change)
+        {
+            hasRows |= change is Change.OfTable;
+        }
+
+        return hasRows;
+    }
+
+    private async ValueTask<Change> ReadAsync(CancellationToken cancellation)
+    {
+        Change? change;
+        while (!stream.Changes.TryRead(out change))
+        {
+            await stream.Changes.WaitToReadAsync(cancellation);
+        }
+
+        return change;
+    }
+
+    private async Task<Change.Begin> PeekAsync(CancellationToken cancellation)
+    {
+        Change? change;
+        while (!stream.Changes.TryPeek(out change))
+        {
+            await stream.Changes.WaitToReadAsync(cancellation);
+        }
+
+        return (Change.Begin)change;
+    }
+
+    private async Task WaitAsync(Task stop, CancellationToken cancellation)
+    {
+        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var timeout = Task.Delay(_batch is null ? s_idleTime : s_batchTime / 4, time, timer.Token);
         _waiting ??= stream.Changes.WaitToReadAsync(cancellation).AsTask();
-        var ended = await Task.WhenAny(_waiting, Task.Delay(s_pollTime, time, cancellation));
-        _waiting = ended == _waiting ? null : _waiting;
-        await ended;
+        var ended = await Task.WhenAny(_waiting, stop, timeout);
+        await timer.CancelAsync();
+        cancellation.ThrowIfCancellationRequested();
+        if (ended == _waiting)
+        {
+            _waiting = null;
+            await ended;
+        }
+        else if (ended == timeout && _batch is null)
+        {
+            await SourceSlot.MarkAsync(source);
+        }
     }
 }

@@ -1,120 +1,106 @@
-using NpgsqlTypes;
 using OrleansGeo.Cli.Moving.Source;
 using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving.Rows;
 
-/// <summary>Brings the rows of the source to the target: it copies, follows, verifies and drains.</summary>
-internal sealed class RowTransfer(Move move, MoveState state, ImmutableArray<SourceTable> tables)
+/// <summary>
+/// Brings the followed tables to the target. It first applies the stream up to a snapshot, and then copies or compares from that snapshot.
+/// So all rows of the target always belong to one position, and a copy can continue with any later snapshot.
+/// </summary>
+internal sealed class RowTransfer(Move move, MoveState state, ChangeFollower follower, DatabaseConnection source, DatabaseConnection target)
 {
-    private const int SequencesPerStatement = 10;
-    private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_pollTime = TimeSpan.FromMilliseconds(100);
+    // A snapshot delays the source's vacuum, and the source keeps its log while the stream waits for the copy.
+    private static readonly TimeSpan s_snapshotTime = TimeSpan.FromMinutes(10);
 
-    private readonly ImmutableArray<SourceTable> _followed = [.. tables.Where(static table => table.IsFollowed)];
-    private readonly SourceWrites _writes = new(move, state.Sequences, tables);
+    private readonly ImmutableArray<MovedTable> _tables = state.Followed;
 
-    /// <summary>Returns the state of the source when its writes have stopped. That needs <see cref="Move.Finishes"/>.</summary>
-    public async Task<SourceMark> RunAsync(NpgsqlLogSequenceNumber position, CancellationToken cancellation)
+    // The source's schema was that of the plan when the tables had these stamps.
+    private Dictionary<string, string> _stamps = state.Followed.Where(static table => table.Progress.Stamp is not null)
+        .ToDictionary(static table => table.Source.Name, static table => table.Progress.Stamp!, StringComparer.Ordinal);
+
+    /// <summary>Finds the place in the stream at which the target has stopped. If it cannot, no table counts as verified.</summary>
+    public async Task ResumeAsync(CancellationToken cancellation)
     {
-        var copiedAt = await CopyAsync(cancellation);
-        await using var source = await move.Source.OpenAsync(cancellation);
-        await using var target = await move.Target.OpenAsync(cancellation);
-        await move.Slot.ReleaseAsync(source);
-        await using var stream = new ChangeStream(await move.Source.OpenReplicationAsync(cancellation), move, position, _followed);
-        var follower = new ChangeFollower(stream, () => new(target, state), copiedAt, move.Time);
-        if (!state.IsVerified)
+        await ReadStampsAsync(cancellation);
+        if (!await follower.ResumeAsync(cancellation) && _tables.Any(static table => table.Progress.Stamp is not null))
         {
-            await new MoveVerifier(move).VerifyAsync(_followed, follower, target, cancellation);
-            await state.RecordAsync(target, MoveState.SetVerified(true));
+            move.Progress.Say("The stream may have a gap: the slot was advanced or replaced, or the source has lost commits. "
+                + "Comparing all tables again.");
+            await state.RecordAsync(target, _tables.Select(static table => table.Set(table.Progress with { Stamp = null })));
         }
+    }
 
-        if (!move.Finishes)
+    /// <summary>Copies the tables that lack rows, and compares those that are not verified with their present stamp.</summary>
+    public async Task SynchronizeAsync(CancellationToken cancellation)
+    {
+        await ReadStampsAsync(cancellation);
+        while (_tables.RemoveAll(static table => !table.NeedsCopy) is [_, ..] missing)
         {
-            move.Progress.Say("Following the source. To end the move, stop the application and run this command with --finish.");
-            move.Progress.Activity = () => $"Following: {follower.Lag}";
-            await follower.FollowAsync(cancellation);
-        }
-
-        while (true)
-        {
-            if (await TryDrainAsync(follower, source, cancellation) is { } end)
+            await using (var snapshot = await FollowToSnapshotAsync(cancellation))
             {
-                return end;
+                await new TableCopier(move, state, snapshot.Begin, _stamps).CopyAsync(missing, s_snapshotTime, cancellation);
             }
 
-            move.Progress.Say("The source is still being written.");
+            await ReadStampsAsync(cancellation);
         }
-    }
 
-    // A copy that is continued has a newer snapshot for the remaining tables. The follower gives each table only its later changes.
-    private async Task<Dictionary<uint, NpgsqlLogSequenceNumber?>> CopyAsync(CancellationToken cancellation)
-    {
-        var copiedAt = state.Tables;
-        if (_followed.RemoveAll(table => copiedAt[table.Oid] is not null) is [_, ..] missing)
+        if (_tables.RemoveAll(table => IsVerified(table, _stamps)) is [_, ..] unverified)
         {
-            move.Progress.Activity = static () => "Waiting for the open transactions of the source";
-            await using var snapshot = await SourceSnapshot.TakeAsync(move.Source, cancellation);
-            await new TableCopier(move, state).CopyAsync(missing, snapshot, cancellation);
-            foreach (var table in missing)
+            var again = unverified.RemoveAll(static table => table.Progress is not { Phase: TablePhase.Verified, Stamp: not null });
+            if (!again.IsEmpty)
             {
-                copiedAt[table.Oid] = snapshot.Position;
-            }
-        }
-
-        return copiedAt;
-    }
-
-    // An application that connects for each request has no session in between. So the source must also stay unchanged for a while.
-    private async Task<SourceMark?> TryDrainAsync(ChangeFollower follower, DatabaseConnection source, CancellationToken cancellation)
-    {
-        await follower.FollowDuringAsync(token => WaitForWritersAsync(follower, token), cancellation);
-        move.Progress.Activity = () => $"Finishing: {follower.Lag}";
-        await MoveWatch.CheckSchemaAsync(state, source);
-        var (first, calls) = await _writes.MarkAsync(source);
-        var quiet = Task.Delay(s_quietTime, move.Time, cancellation);
-        await follower.FollowToAsync(first.Position, cancellation);
-        var changes = follower.Changes;
-        var unfollowed = tables.RemoveAll(static table => table.IsFollowed);
-        var copying = unfollowed.IsEmpty ? Task.CompletedTask : new TableCopier(move, state).CopyAsync(unfollowed, null, cancellation);
-        await Task.WhenAll(SetSequencesAsync(calls, cancellation), copying, quiet);
-
-        var writers = await _writes.ListWritersAsync(source);
-        var (last, _) = await _writes.MarkAsync(source);
-        await follower.FollowToAsync(last.Position, cancellation);
-        if (!writers.IsEmpty || follower.Changes != changes || last.Digest != first.Digest)
-        {
-            return null;
-        }
-
-        await (unfollowed.IsEmpty ? Task.CompletedTask : new MoveVerifier(move).VerifyAsync(unfollowed, cancellation));
-        await MoveWatch.CheckSchemaAsync(state, source);
-        return await move.Slot.IsIntactAsync(source, _followed.Length) ? last : throw MoveFailures.PublicationChanged(move.Slot);
-    }
-
-    private async Task<bool> WaitForWritersAsync(ChangeFollower follower, CancellationToken cancellation)
-    {
-        await using var source = await move.Source.OpenAsync(cancellation);
-        for (var isFirst = true; await _writes.ListWritersAsync(source) is [_, ..] writers; isFirst = false)
-        {
-            if (isFirst)
-            {
-                move.Progress.Say($"Waiting for the end of {string.Join(", ", writers)}. Name users that only read with --reader.");
+                move.Progress.Say($"Comparing {AmountText.Some(again.Select(static table => table.Source.Name))} again, "
+                    + "after maintenance, a change in the catalog or a failover.");
             }
 
-            move.Progress.Activity = () => $"Waiting for the end of {AmountText.Some(writers)}: {follower.Lag}";
-            await Task.Delay(s_pollTime, move.Time, cancellation);
+            await using var snapshot = await FollowToSnapshotAsync(cancellation);
+            var verifier = new MoveVerifier(move, state, target);
+            await verifier.RecordAsync(await verifier.CompareAsync(unverified, snapshot, follower, cancellation), _stamps);
         }
-
-        return true;
     }
 
-    // Each call waits for a commit, so many connections share them.
-    private Task SetSequencesAsync(ImmutableArray<string> calls, CancellationToken cancellation) => Parallel.ForEachAsync(
-        calls.Chunk(SequencesPerStatement), new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancellation },
-        async (part, token) =>
+    /// <summary>Returns whether every followed table is verified with its present stamp.</summary>
+    public async Task<bool> IsVerifiedAsync()
+    {
+        var stamps = await TableStamps.ReadAsync(source, move.Slot.Publication);
+        return _tables.All(table => IsVerified(table, stamps));
+    }
+
+    private static bool IsVerified(MovedTable table, Dictionary<string, string> stamps) =>
+        table.Progress is { Phase: TablePhase.Verified, Stamp: { } stamp } && stamp == stamps.GetValueOrDefault(table.Source.Name);
+
+    private async Task ReadStampsAsync(CancellationToken cancellation)
+    {
+        var stamps = await TableStamps.ReadAsync(source, move.Slot.Publication);
+        if (_tables.All(table => stamps.TryGetValue(table.Source.Name, out var now) && now == _stamps.GetValueOrDefault(table.Source.Name)))
         {
-            await using var target = await move.Target.OpenAsync(token);
-            await MoveFailures.NameAsync("setting the sequences", () => target.ExecuteAsync($"SELECT {string.Join(", ", part)}"));
-        });
+            return;
+        }
+
+        await SchemaCheck.RunAsync(move, state.Plan, cancellation);
+        if (_tables.Any(table => !stamps.ContainsKey(table.Source.Name)))
+        {
+            await move.Slot.Publication.RepairAsync(source, _tables.Select(static table => table.Source));
+            throw new NewAttemptException("the publication lacked changes of some tables, and is repaired");
+        }
+
+        _stamps = stamps;
+    }
+
+    private async Task<SourceSnapshot> FollowToSnapshotAsync(CancellationToken cancellation)
+    {
+        move.Progress.Activity = static () => "Waiting for the open transactions of the source";
+        var snapshot = await SourceSnapshot.TakeAsync(move.Source, cancellation);
+        try
+        {
+            move.Progress.Activity = () => $"Catching up: {follower.Lag}";
+            await follower.FollowToAsync(snapshot.Position, cancellation);
+            return snapshot;
+        }
+        catch
+        {
+            await snapshot.DisposeAsync();
+            throw;
+        }
+    }
 }

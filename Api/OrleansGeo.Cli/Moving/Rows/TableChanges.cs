@@ -1,4 +1,5 @@
 using OrleansGeo.Cli.Moving.Source;
+using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving.Rows;
 
@@ -17,8 +18,8 @@ internal abstract class TableChanges
     /// <summary>Adds the next change.</summary>
     public abstract void Add(Change.Row change);
 
-    /// <summary>Writes the effect, in the open transaction of a connection.</summary>
-    public abstract Task WriteAsync(DatabaseConnection target);
+    /// <summary>Deletes the rows that are changed or gone, in the open transaction of a connection. Returns the lines to insert.</summary>
+    public abstract Task<IEnumerable<string>> DeleteAsync(DatabaseConnection target);
 
     /// <summary>Returns conditions that together name some keys, given as lines. Each fits into a statement.</summary>
     protected static IEnumerable<string> ConditionsOf(ImmutableArray<SourceColumn> columns, IEnumerable<string> keys)
@@ -52,12 +53,14 @@ internal abstract class TableChanges
 /// <summary>The changes of a table with a key.</summary>
 internal sealed class KeyedChanges(SourceTable table) : TableChanges
 {
-    private readonly int[] _key = [.. table.Key.Select(name => table.Stored.IndexOf(name, StringComparer.Ordinal))];
-    private readonly ImmutableArray<SourceColumn> _keyColumns = table.Columns.RemoveAll(static column => !column.IsKey);
+    private readonly int[] _key = [.. table.Naming.Select(name => table.Stored.IndexOf(name, StringComparer.Ordinal))];
     private readonly HashSet<string> _deleted = new(StringComparer.Ordinal);
 
     // The origin is the key of the stored row that has the values which no change has sent.
     private readonly Dictionary<string, (string?[] Values, string? Origin)> _inserted = new(StringComparer.Ordinal);
+
+    private IEnumerable<(string?[] Values, string? Origin)> Incomplete =>
+        _inserted.Values.Where(static row => row.Values.Contains(Change.Unchanged, StringComparer.Ordinal));
 
     public override void Add(Change.Row change)
     {
@@ -74,15 +77,37 @@ internal sealed class KeyedChanges(SourceTable table) : TableChanges
 
         if (change.New is { } row)
         {
-            _inserted.Add(KeyOf(row), (row, origin));
+            if (!_inserted.TryAdd(KeyOf(row), (row, origin)))
+            {
+                throw new TablesDifferException([table], $"{table.Name} has got the row {CopyLine.Show(table, row)} twice");
+            }
         }
     }
 
-    public override async Task WriteAsync(DatabaseConnection target)
+    /// <summary>Forgets the changes of the keys in ranges that are not copied yet. The copy will read these rows as they are now.</summary>
+    public async Task SkipAsync(IEnumerable<KeyRange> ranges, DatabaseConnection source)
+    {
+        var skipped = await KeyRanges.FindKeysAsync(source, table, ranges, _deleted.Union(_inserted.Keys, StringComparer.Ordinal));
+        foreach (var key in skipped)
+        {
+            _deleted.Remove(key);
+            _inserted.Remove(key);
+        }
+
+        if (Incomplete.Any(row => skipped.Contains(row.Origin!)))
+        {
+            throw new TablesDifferException([table], $"{table.Name} has moved a row with large values to a key that was copied already")
+            {
+                IsExplained = true,
+            };
+        }
+    }
+
+    public override async Task<IEnumerable<string>> DeleteAsync(DatabaseConnection target)
     {
         await ReadUnchangedAsync(target);
         var deleted = 0;
-        foreach (var condition in ConditionsOf(_keyColumns, _deleted))
+        foreach (var condition in ConditionsOf(table.Key, _deleted))
         {
             deleted += await target.ExecuteAsync($"DELETE FROM {table.Sql} WHERE {condition}");
         }
@@ -92,28 +117,24 @@ internal sealed class KeyedChanges(SourceTable table) : TableChanges
             throw MoveFailures.LacksChangedRow(table);
         }
 
-        if (_inserted.Count > 0)
-        {
-            await target.WriteRowsAsync(table.CopyTarget, CopyLine.DataOf(_inserted.Values.Select(static row => CopyLine.Of(row.Values))));
-        }
+        return _inserted.Values.Select(static row => CopyLine.Of(row.Values));
     }
 
     private async Task ReadUnchangedAsync(DatabaseConnection target)
     {
-        var incomplete = _inserted.Values.Where(static row => row.Values.Contains(Change.Unchanged, StringComparer.Ordinal))
-            .ToDictionary(static row => row.Origin!, static row => row.Values, StringComparer.Ordinal);
-        foreach (var condition in ConditionsOf(_keyColumns, incomplete.Keys))
+        var incomplete = Incomplete.ToDictionary(static row => row.Origin!, static row => row.Values, StringComparer.Ordinal);
+        foreach (var condition in ConditionsOf(table.Key, incomplete.Keys))
         {
-            await target.ForEachLineAsync($"SELECT {SqlText.Names(table.Stored)} FROM {table.Sql} WHERE {condition}", line =>
+            await foreach (var line in target.ReadLinesAsync($"SELECT {SqlText.Names(table.Stored)} FROM {table.Sql} WHERE {condition}"))
             {
                 var stored = CopyLine.Split(line);
                 Change.Fill(incomplete.GetValueOrDefault(KeyOf(stored)) ?? [], stored);
-            });
+            }
         }
 
         if (incomplete.FirstOrDefault(static row => row.Value.Contains(Change.Unchanged, StringComparer.Ordinal)).Key is { } missing)
         {
-            throw new TablesDifferException([table], $"{table.Name} lacks the values of the row {RowDifference.Show(table.Key, missing)}");
+            throw new TablesDifferException([table], $"{table.Name} lacks the values of the row {CopyLine.ShowKey(table, missing)}");
         }
     }
 
@@ -132,39 +153,37 @@ internal sealed class KeylessChanges(SourceTable table) : TableChanges
         Count(change.New, 1);
     }
 
-    public override async Task WriteAsync(DatabaseConnection target)
+    public override async Task<IEnumerable<string>> DeleteAsync(DatabaseConnection target)
     {
         if (_counts.Values.Any(static count => count < 0))
         {
-            await DeleteAsync(target);
+            await DeleteLostAsync(target);
         }
 
-        if (_counts.SelectMany(static pair => Enumerable.Repeat(pair.Key, Math.Max(pair.Value, 0))).ToList() is [_, ..] inserted)
-        {
-            await target.WriteRowsAsync(table.CopyTarget, CopyLine.DataOf(inserted));
-        }
+        return _counts.SelectMany(static pair => Enumerable.Repeat(pair.Key, pair.Value));
     }
 
     // One scan finds all rows. It compares texts, because SQL would take 1.0 for 1.00.
-    private async Task DeleteAsync(DatabaseConnection target)
+    private async Task DeleteLostAsync(DatabaseConnection target)
     {
         var rowId = Enumerable.Range(0, int.MaxValue).Select(static number => number == 0 ? "rowid" : $"rowid{number}")
             .First(name => table.Columns.All(column => column.Name != name));
         var found = new List<string>();
-        await target.ForEachLineAsync($"SELECT {rowId}, {SqlText.Names(table.Stored)} FROM {table.Sql}", line =>
+        await foreach (var line in target.ReadLinesAsync($"SELECT {rowId}, {SqlText.Names(table.Stored)} FROM {table.Sql}"))
         {
-            if (line.Split('\t', 2) is [var id, var row] && _counts.GetValueOrDefault(row) < 0)
+            if (CopyLine.Encoding.GetString(line).Split('\t', 2) is [var id, var row] && _counts.GetValueOrDefault(row) < 0)
             {
                 _counts[row]++;
                 found.Add(id);
             }
-        });
+        }
+
         if (_counts.Values.Any(static count => count < 0))
         {
             throw MoveFailures.LacksChangedRow(table);
         }
 
-        foreach (var condition in ConditionsOf([new(rowId, "uuid", IsGenerated: false, IsKey: true)], found))
+        foreach (var condition in ConditionsOf([new(rowId, "uuid", Collation: null, IsGenerated: false, KeyPosition: 0)], found))
         {
             await target.ExecuteAsync($"DELETE FROM {table.Sql} WHERE {condition}");
         }

@@ -13,17 +13,7 @@ internal enum RowProblem
 }
 
 /// <summary>A row that is not the same on both sides. Its key is a line, which has all columns if the table has no key.</summary>
-internal sealed record RowDifference(string Key, RowProblem Problem)
-{
-    private const int ShownCharactersMax = 200;
-
-    /// <summary>Returns a key for users.</summary>
-    public static string Show(IEnumerable<string> columns, string key)
-    {
-        var values = key.Replace("\t", ", ", StringComparison.Ordinal);
-        return $"({string.Join(", ", columns)}) = ({(values.Length > ShownCharactersMax ? values[..ShownCharactersMax] + "…" : values)})";
-    }
-}
+internal sealed record RowDifference(string Key, RowProblem Problem);
 
 /// <summary>The outcome of comparing a table.</summary>
 /// <param name="Table">The table.</param>
@@ -34,7 +24,7 @@ internal sealed record TableComparison(SourceTable Table, long Rows, ImmutableAr
 {
     /// <summary>Describes each difference in a line.</summary>
     public IEnumerable<string> Describe() => Differences
-        .Select(row => $"{Table.Name}: the row {RowDifference.Show(TableComparer.KeyOf(Table), row.Key)} " + row.Problem switch
+        .Select(row => $"{Table.Name}: the row {CopyLine.ShowKey(Table, row.Key)} " + row.Problem switch
         {
             RowProblem.Missing => "is missing",
             RowProblem.Extra => "is not on the source",
@@ -52,29 +42,15 @@ internal static class TableComparer
     private const int Sums = 1 << 16;
     private const int NamedMax = 20;
 
-    /// <summary>Returns the columns that name a row.</summary>
-    public static ImmutableArray<string> KeyOf(SourceTable table) =>
-        table.Key.IsEmpty ? [.. table.Columns.Select(static column => column.Name)] : table.Key;
-
     /// <summary>Compares a table. Each connection must read one unchanging state.</summary>
     public static async Task<TableComparison> CompareAsync(
         SourceTable table, DatabaseConnection source, DatabaseConnection target, Action countRow)
     {
-        var key = KeyOf(table);
+        var key = table.Naming;
         var columns = key.Union(table.Columns.Select(static column => column.Name), StringComparer.Ordinal);
         var query = $"SELECT {SqlText.Names(columns)} FROM ONLY {table.Sql}";
-        var (expected, found, rows) = (new UInt128[Sums], new UInt128[Sums], 0L);
-        await Task.WhenAll(
-            source.ForEachLineAsync(query, line =>
-            {
-                expected[SumOf(line)] += ChecksumOf(line);
-                rows++;
-            }),
-            target.ForEachLineAsync(query, line =>
-            {
-                found[SumOf(line)] += ChecksumOf(line);
-                countRow();
-            }));
+        var (expected, found) = (new UInt128[Sums], new UInt128[Sums]);
+        var rows = (await Task.WhenAll(AddAsync(source, expected, static () => { }), AddAsync(target, found, countRow)))[0];
         var differing = Enumerable.Range(0, Sums).Where(sum => expected[sum] != found[sum]).ToList();
         if (differing is [])
         {
@@ -85,20 +61,36 @@ internal static class TableComparer
         var differences = DifferencesOf(await CollectAsync(source), await CollectAsync(target));
         return new(table, rows, [.. differences.Take(NamedMax)], differing.Count > NamedMax || differences.Count > NamedMax);
 
-        // The hash of a string is the same within a process.
-        int SumOf(string line) => string.GetHashCode(CopyLine.First(line, key.Length), StringComparison.Ordinal) & (Sums - 1);
+        // The hash is the same within a process.
+        int SumOf(byte[] line)
+        {
+            var hash = default(HashCode);
+            hash.AddBytes(CopyLine.First(line, key.Length));
+            return hash.ToHashCode() & (Sums - 1);
+        }
+
+        async Task<long> AddAsync(DatabaseConnection side, UInt128[] sums, Action count)
+        {
+            var lines = 0L;
+            await foreach (var line in side.ReadLinesAsync(query))
+            {
+                sums[SumOf(line)] += ChecksumOf(line);
+                lines++;
+                count();
+            }
+
+            return lines;
+        }
 
         async Task<Dictionary<string, (UInt128 Checksum, int Count)>> CollectAsync(DatabaseConnection side)
         {
             var collected = new Dictionary<string, (UInt128 Checksum, int Count)>(StringComparer.Ordinal);
-            await side.ForEachLineAsync(query, line =>
+            await foreach (var line in side.ReadLinesAsync(query).Where(line => searched.Contains(SumOf(line))))
             {
-                if (searched.Contains(SumOf(line)))
-                {
-                    var name = CopyLine.First(line, key.Length).ToString();
-                    collected[name] = (ChecksumOf(line), collected.GetValueOrDefault(name).Count + 1);
-                }
-            });
+                var name = CopyLine.Encoding.GetString(CopyLine.First(line, key.Length));
+                collected[name] = (ChecksumOf(line), collected.GetValueOrDefault(name).Count + 1);
+            }
+
             return collected;
         }
     }
@@ -118,10 +110,10 @@ internal static class TableComparer
            }),
     ];
 
-    private static UInt128 ChecksumOf(string line)
+    private static UInt128 ChecksumOf(byte[] line)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(MemoryMarshal.AsBytes(line.AsSpan()), hash);
+        SHA256.HashData(line, hash);
         return MemoryMarshal.Read<UInt128>(hash);
     }
 }

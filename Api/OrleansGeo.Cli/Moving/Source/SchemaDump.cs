@@ -5,30 +5,13 @@ using OrleansGeo.Sql;
 
 namespace OrleansGeo.Cli.Moving.Source;
 
-/// <summary>An object of a dump.</summary>
-/// <param name="Kind">Its kind as pg_dump names it, such as <c>TABLE</c> or <c>FK CONSTRAINT</c>.</param>
-/// <param name="Schema">Its schema; empty if it has none.</param>
-/// <param name="Name">Its name. That of a constraint or trigger follows the name of its table.</param>
-/// <param name="Statements">The statements that create it, without semicolons.</param>
-internal sealed record DumpedObject(string Kind, string Schema, string Name, ImmutableArray<string> Statements)
-{
-    public const string Table = "TABLE";
-    public const string Sequence = "SEQUENCE";
-    public const string ForeignKey = "FK CONSTRAINT";
-    public const string Trigger = "TRIGGER";
-
-    /// <summary>Its kind and name, for users.</summary>
-    public string Title => Schema is "" ? $"{KindText} {Name}" : $"{KindText} {Schema}.{Name}";
-
-    private string KindText => Kind == ForeignKey ? "foreign key" : string.Concat(Kind.Select(char.ToLowerInvariant));
-
-    /// <summary>Returns whether this is the definition of a table.</summary>
-    public bool Defines(SourceTable table) => Kind == Table && Schema == table.Schema && Name == table.Table.ReplaceLineEndings(" ");
-}
-
 /// <summary>Reads the schema of the source with pg_dump, which knows every version of PostgreSQL and the order of the objects.</summary>
 internal static partial class SchemaDump
 {
+    // pg_dump fails if an object is dropped while it runs.
+    private const int RunsMax = 3;
+    private const string Name = """("[^"]*"|[^" ])+""";
+
     private static readonly string[] s_arguments =
     [
         "--schema-only", "--no-owner", "--no-acl", "--no-tablespaces", "--no-publications", "--no-subscriptions", "--no-security-labels",
@@ -38,32 +21,35 @@ internal static partial class SchemaDump
     [GeneratedRegex(@"^-- Name: (?<name>.*); Type: (?<kind>[A-Z ]+); Schema: (?<schema>.*); Owner: ", RegexOptions.Multiline, 1_000)]
     private static partial Regex Heading { get; }
 
-    /// <summary>Returns the objects in an order in which they can be created.</summary>
-    public static async Task<ImmutableArray<DumpedObject>> ReadAsync(SourceDatabase source, string program, CancellationToken cancellation)
-    {
-        var start = new ProcessStartInfo(program, s_arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            StandardOutputEncoding = CopyLine.Encoding,
-        };
-        foreach (var (name, value) in source.Address.Variables)
-        {
-            start.Environment[name] = value;
-        }
+    [GeneratedRegex(@"^-- Dumped by pg_dump version (?<major>\d+)", RegexOptions.Multiline, 1_000)]
+    private static partial Regex Program { get; }
 
-        start.Environment["PGAPPNAME"] = DatabaseConnection.Application;
-        start.Environment["PGOPTIONS"] = DatabaseConnection.ValueOptions;
-        using var process = Start(start, source.Version);
-        await using var stop = cancellation.Register(process.Kill);
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
-        await process.WaitForExitAsync(cancellation);
-        return process.ExitCode == 0
-            ? Parse(await output)
-            : throw new CommandFailedException(
-                ExitCodes.Failed, $"the schema of the source cannot be read: {(await error).Trim()}",
-                $"--pg-dump names another program; it needs version {source.Version} or later");
+    // These have no effect on the target, and routine maintenance changes them.
+    [GeneratedRegex(
+        $"^(SET default_|ALTER (TABLE|MATERIALIZED VIEW) (ONLY )?{Name} (CLUSTER ON|ALTER COLUMN {Name} SET STATISTICS) )",
+        RegexOptions.ExplicitCapture, 1_000)]
+    private static partial Regex Tuning { get; }
+
+    /// <summary>Returns the objects in an order in which they can be created, and the major version of pg_dump.</summary>
+    public static async Task<(ImmutableArray<DumpedObject> Objects, string Version)> ReadAsync(Move move, CancellationToken cancellation)
+    {
+        for (var run = 1; ; run++)
+        {
+            var (output, error) = await RunAsync(move, cancellation);
+            if (output is not null)
+            {
+                return (Parse(output), Program.Match(output).Groups["major"].Value);
+            }
+
+            // If the source is down, this fails with an error after which the move waits for it.
+            await using var source = await move.Source.OpenAsync(cancellation);
+            if (run == RunsMax)
+            {
+                throw MoveFailures.Stop(
+                    $"the schema of the source cannot be read: {error}",
+                    $"give the user the missing right, or name a pg_dump of version {move.Source.Version} or later with --pg-dump");
+            }
+        }
     }
 
     /// <summary>Splits a dump in plain format. The settings before its first object, and the commands of psql, are left out.</summary>
@@ -81,13 +67,38 @@ internal static partial class SchemaDump
             var end = dump[first.Start] == '\\' ? (dump + "\n").IndexOf('\n', first.Start) : EndOfStatement(dump, first);
             var statement = dump[first.Start..end];
             offset = Math.Min(end + 1, dump.Length);
-            if (objects.Count > 0 && statement[0] != '\\' && !statement.StartsWith("SET default_", StringComparison.Ordinal))
+            if (objects.Count > 0 && statement[0] != '\\' && !Tuning.IsMatch(statement))
             {
                 objects[^1] = objects[^1] with { Statements = objects[^1].Statements.Add(statement) };
             }
         }
 
         return [.. objects.Where(static dumped => !dumped.Statements.IsEmpty)];
+    }
+
+    // Returns no output if the program has failed.
+    private static async Task<(string? Output, string Error)> RunAsync(Move move, CancellationToken cancellation)
+    {
+        var start = new ProcessStartInfo(move.PgDump, s_arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = CopyLine.Encoding,
+        };
+        foreach (var (name, value) in move.Source.Route.Variables)
+        {
+            start.Environment[name] = value;
+        }
+
+        start.Environment["PGAPPNAME"] = DatabaseConnection.Application;
+        start.Environment["PGOPTIONS"] = move.Source.Options;
+        using var process = Start(start, move.Source.Version);
+        await using var stop = cancellation.Register(process.Kill);
+        var (output, error) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
+        await Task.WhenAll(output, error, process.WaitForExitAsync(cancellation));
+        var dump = await output;
+        return (process.ExitCode == 0 ? dump : null, (await error).Trim());
     }
 
     private static int EndOfStatement(string dump, SqlPiece piece)
@@ -114,7 +125,7 @@ internal static partial class SchemaDump
         catch (Win32Exception)
         {
             throw CommandFailedException.Usage(
-                $"{start.FileName} cannot be started. Install the client programs of PostgreSQL {version} or later, or give --pg-dump");
+                $"{start.FileName} cannot be started", $"install the client programs of PostgreSQL {version} or later, or give --pg-dump");
         }
     }
 }

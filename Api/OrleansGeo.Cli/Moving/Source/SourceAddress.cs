@@ -1,104 +1,168 @@
 using System.Globalization;
-using Npgsql;
+using System.Text.RegularExpressions;
 
 namespace OrleansGeo.Cli.Moving.Source;
 
-/// <summary>The address of a database of PostgreSQL. Neither its text nor its errors show the password.</summary>
-internal sealed class SourceAddress
+/// <summary>
+/// The address of a database of PostgreSQL, with the meaning that it has for libpq. A parameter or variable that cannot have this meaning
+/// is refused. Neither its text nor its errors show the password.
+/// </summary>
+internal sealed partial class SourceAddress
 {
     public const string Form = "postgres://USER@HOST:PORT/DATABASE";
 
-    // The parameters of a URL, and the variables from which PostgreSQL's programs take them.
-    private static readonly Dictionary<string, string> s_variables = new(StringComparer.Ordinal)
-    {
-        ["host"] = "PGHOST",
-        ["port"] = "PGPORT",
-        ["dbname"] = "PGDATABASE",
-        ["user"] = "PGUSER",
-        ["password"] = "PGPASSWORD",
-        ["passfile"] = "PGPASSFILE",
-        ["sslmode"] = "PGSSLMODE",
-        ["sslrootcert"] = "PGSSLROOTCERT",
-        ["sslcert"] = "PGSSLCERT",
-        ["sslkey"] = "PGSSLKEY",
-    };
+    private const string DefaultPort = "5432";
+
+    // The parameters of a URL, with the variable that libpq reads for each, and the values that a move accepts if they are few.
+    private static readonly (string Name, string Variable, string[] Values)[] s_parameters =
+    [
+        ("host", "PGHOST", []),
+        ("port", "PGPORT", []),
+        ("dbname", "PGDATABASE", []),
+        ("user", "PGUSER", []),
+        ("password", "PGPASSWORD", []),
+        ("passfile", "PGPASSFILE", []),
+        ("options", "PGOPTIONS", []),
+        ("connect_timeout", "PGCONNECT_TIMEOUT", []),
+        ("target_session_attrs", "PGTARGETSESSIONATTRS", ["any", "read-write", "primary"]),
+        ("sslmode", "PGSSLMODE", ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]),
+        ("sslrootcert", "PGSSLROOTCERT", []),
+        ("sslcert", "PGSSLCERT", []),
+        ("sslkey", "PGSSLKEY", []),
+        ("sslnegotiation", "PGSSLNEGOTIATION", ["postgres", "direct"]),
+        ("channel_binding", "PGCHANNELBINDING", ["disable", "prefer", "require"]),
+        ("require_auth", "PGREQUIREAUTH", []),
+        ("gssencmode", "PGGSSENCMODE", ["disable", "prefer"]),
+    ];
+
+    // With one of these, libpq would call another server, or accept fewer servers.
+    private static readonly string[] s_refusedVariables =
+    [
+        "PGHOSTADDR", "PGSERVICE", "PGLOADBALANCEHOSTS", "PGREQUIRESSL", "PGREQUIREPEER", "PGSSLCRL", "PGSSLCRLDIR", "PGSSLCERTMODE",
+        "PGSSLSNI", "PGSSLMINPROTOCOLVERSION", "PGSSLMAXPROTOCOLVERSION",
+    ];
 
     private readonly Dictionary<string, string> _values;
 
-    private SourceAddress(Dictionary<string, string> values) => _values = values;
+    private SourceAddress(Dictionary<string, string> values, string? home)
+    {
+        _values = values;
+        var tls = new SourceTls(this, home);
+        Servers = [.. ReadHosts().Select(server => tls.RoutesTo(server.Host, server.Port))];
+    }
 
-    /// <summary>The environment with which pg_dump reaches this database. Unlike arguments, it is hidden from other users.</summary>
-    public IEnumerable<(string Name, string Value)> Variables => _values.Select(static pair => (s_variables[pair.Key], pair.Value));
+    /// <summary>For each host, the routes that libpq tries one after the other if the server refuses them.</summary>
+    public ImmutableArray<ImmutableArray<SourceRoute>> Servers { get; }
 
-    /// <summary>Reads a URL. What it leaves out comes from the variables of PostgreSQL's programs, such as <c>PGPASSWORD</c>.</summary>
+    /// <summary>True if a standby is passed over for the next host.</summary>
+    public bool NeedsPrimary => this["target_session_attrs"] is not (null or "any");
+
+    /// <summary>The variables with which libpq has these parameters.</summary>
+    public IEnumerable<(string Name, string Value)> Variables =>
+        s_parameters.Where(one => _values.ContainsKey(one.Name)).Select(one => (one.Variable, _values[one.Name]));
+
+    [GeneratedRegex(
+        @"^postgres(ql)?://((?<user>[^:@/]*)(:(?<password>[^@/]*))?@)?"
+        + @"((\[(?<host>[^\]]+)\]|(?<host>[^:,/?@\[\]]*))(:(?<port>\d+)|(?<port>))(,|(?=[/?]|$)))+?"
+        + @"(/(?<dbname>[^?@]*))?(\?(?<query>.*))?$",
+        RegexOptions.ExplicitCapture, 1_000)]
+    private static partial Regex Url { get; }
+
+    /// <summary>Returns the value of a parameter; null if it has none.</summary>
+    public string? this[string name] => _values.GetValueOrDefault(name);
+
+    /// <summary>Reads a URL. What it leaves out comes from the variables of libpq, such as <c>PGPASSWORD</c>.</summary>
     public static SourceAddress Parse(string text, Func<string, string?> variable)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url is not { Scheme: "postgres" or "postgresql", Fragment: "" })
+        if (Url.Match(text) is not { Success: true, Groups: var url })
         {
-            throw CommandFailedException.Usage($"SOURCE must have the form {Form}. In a password, write @, / and # as %XX");
+            throw CommandFailedException.Usage($"SOURCE must have the form {Form}. In a password, write @ and / as %40 and %2F");
         }
 
-        var user = url.UserInfo.Split(':', 2);
+        if (Array.Find(s_refusedVariables, name => variable(name) is [_, ..]) is { } refused)
+        {
+            throw CommandFailedException.Usage($"a move cannot follow the variable {refused}", $"unset {refused}");
+        }
+
+        string[] named = ["host", "port", "dbname", "user", "password"];
         (string Name, string? Value)[] given =
         [
-            .. s_variables.Select(pair => (pair.Key, variable(pair.Value))),
-            ("host", Uri.UnescapeDataString(url.IdnHost)),
-            ("port", url.Port > 0 ? url.Port.ToString(CultureInfo.InvariantCulture) : null),
-            ("dbname", Uri.UnescapeDataString(url.AbsolutePath.TrimStart('/'))),
-            ("user", Uri.UnescapeDataString(user[0])),
-            ("password", user is [_, var password] ? Uri.UnescapeDataString(password) : null),
-            .. url.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries).Select(ParseParameter),
+            .. s_parameters.Select(one => (one.Name, variable(one.Variable))),
+            .. named.Select(name => (name, Uri.UnescapeDataString(string.Join(',', url[name].Captures.Select(static one => one.Value))))),
+            .. url["query"].Value.Split('&', StringSplitOptions.RemoveEmptyEntries).Select(ParseParameter),
         ];
-        var values = new Dictionary<string, string>(StringComparer.Ordinal) { ["port"] = "5432", ["sslmode"] = "prefer" };
+        var values = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in given.Where(static pair => !string.IsNullOrEmpty(pair.Value)))
         {
             values[name] = value!;
         }
 
-        return !values.ContainsKey("host") || !values.ContainsKey("dbname")
-            ? throw CommandFailedException.Usage($"SOURCE must name a host and a database: {Form}")
-            : !ushort.TryParse(values["port"], NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0
-            ? throw CommandFailedException.Usage("the port of SOURCE must be between 1 and 65535")
-            : ModeOf(values["sslmode"]) is null
-            ? throw CommandFailedException.Usage("sslmode must be disable, allow, prefer, require, verify-ca or verify-full")
-            : new(values);
+        CheckValues(values);
+        return new(values, variable("HOME"));
     }
 
-    /// <summary>Returns the settings of a connection that reads all rows or fails, and whose transactions may be idle.</summary>
-    public NpgsqlConnectionStringBuilder ToSettings()
+    /// <summary>Removes the variables of libpq from this process. Npgsql would otherwise apply them to the target too.</summary>
+    public static void ClearVariables()
     {
-        var settings = DatabaseConnection.NewSettings();
-        settings.Host = _values["host"];
-        settings.Port = int.Parse(_values["port"], CultureInfo.InvariantCulture);
-        settings.Database = _values["dbname"];
-        settings.Username = _values.GetValueOrDefault("user");
-        settings.Password = _values.GetValueOrDefault("password");
-        settings.Passfile = _values.GetValueOrDefault("passfile");
-        settings.SslMode = ModeOf(_values["sslmode"])!.Value;
-        settings.RootCertificate = _values.GetValueOrDefault("sslrootcert") is not "system" and var root ? root : null;
-        settings.SslCertificate = _values.GetValueOrDefault("sslcert");
-        settings.SslKey = _values.GetValueOrDefault("sslkey");
-        settings.Options = DatabaseConnection.ValueOptions
-            + " -c lc_monetary=C -c row_security=off -c idle_in_transaction_session_timeout=0 -c default_transaction_read_only=off";
-        return settings;
+        foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(static name => name is ['P', 'G', ..]))
+        {
+            Environment.SetEnvironmentVariable(name, null);
+        }
     }
 
-    public override string ToString() => $"{_values["host"]}:{_values["port"]}/{_values["dbname"]}";
+    public override string ToString() =>
+        $"{string.Join(',', Servers.Select(static routes => $"{routes[0].Host}:{routes[0].Port}"))}/{this["dbname"]}";
+
+    private static void CheckValues(Dictionary<string, string> values)
+    {
+        if (!values.ContainsKey("host") || !values.ContainsKey("dbname"))
+        {
+            throw CommandFailedException.Usage($"SOURCE must name a host and a database: {Form}");
+        }
+
+        if (!ushort.TryParse(values.GetValueOrDefault("connect_timeout", "0"), NumberStyles.None, CultureInfo.InvariantCulture, out _))
+        {
+            throw CommandFailedException.Usage("connect_timeout must be a number of seconds");
+        }
+
+        foreach (var (name, _, accepted) in s_parameters)
+        {
+            if (accepted is [.. var some, var last] && values.TryGetValue(name, out var value) && !accepted.Contains(value))
+            {
+                throw CommandFailedException.Usage($"{name} must be {string.Join(", ", some)} or {last}");
+            }
+        }
+    }
 
     // The name of an unknown parameter is not shown: it may be the rest of a password that has a question mark.
-    private static (string Name, string? Value) ParseParameter(string parameter) =>
-        parameter.Split('=', 2) is [var name, var value] && s_variables.ContainsKey(name)
-            ? (name, Uri.UnescapeDataString(value))
-            : throw CommandFailedException.Usage($"SOURCE can have only these parameters: {string.Join(", ", s_variables.Keys)}");
-
-    private static SslMode? ModeOf(string text) => text switch
+    private static (string Name, string? Value) ParseParameter(string parameter)
     {
-        "disable" => SslMode.Disable,
-        "allow" => SslMode.Allow,
-        "prefer" => SslMode.Prefer,
-        "require" => SslMode.Require,
-        "verify-ca" => SslMode.VerifyCA,
-        "verify-full" => SslMode.VerifyFull,
-        _ => null,
-    };
+        if (parameter.Split('=', 2) is [var name, var value] && Array.Exists(s_parameters, one => one.Name == name))
+        {
+            return (name, Uri.UnescapeDataString(value));
+        }
+
+        throw CommandFailedException.Usage(
+            $"SOURCE can have only these parameters: {string.Join(", ", s_parameters.Select(static one => one.Name))}");
+    }
+
+    private IEnumerable<(string Host, int Port)> ReadHosts()
+    {
+        var (hosts, ports) = (this["host"]!.Split(','), (this["port"] ?? "").Split(','));
+        if (hosts.Contains("") || (ports.Length > 1 && ports.Length != hosts.Length))
+        {
+            throw CommandFailedException.Usage("SOURCE must name each of its hosts, and either one port or one for each host");
+        }
+
+        foreach (var (index, host) in hosts.Index())
+        {
+            var text = ports[ports.Length == 1 ? 0 : index] is [_, ..] given ? given : DefaultPort;
+            if (!ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0)
+            {
+                throw CommandFailedException.Usage("the port of SOURCE must be between 1 and 65535");
+            }
+
+            yield return (host, port);
+        }
+    }
 }

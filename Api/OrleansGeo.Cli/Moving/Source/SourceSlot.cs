@@ -5,12 +5,13 @@ using NpgsqlTypes;
 
 namespace OrleansGeo.Cli.Moving.Source;
 
-/// <summary>The size of the log that a replication slot keeps on the source.</summary>
+/// <summary>The state of a replication slot.</summary>
 /// <param name="KeptBytes">The log that PostgreSQL cannot remove because of the slot.</param>
-/// <param name="SafeBytes">How much more it keeps before it gives the slot up; null without such a limit.</param>
-internal sealed record SlotStatus(long KeptBytes, long? SafeBytes);
+/// <param name="SafeBytes">How much more it keeps before it invalidates the slot; null without such a limit.</param>
+/// <param name="Loss">The reason why the slot has no changes to give; null if it has.</param>
+internal sealed record SlotStatus(long KeptBytes, long? SafeBytes, string? Loss);
 
-/// <summary>The slot and the publication of a move, which have one name. They are all that a move leaves on its source.</summary>
+/// <summary>The slot of a move. It has the name of its publication. These two are all that a move leaves on its source.</summary>
 internal sealed class SourceSlot(SourceDatabase source, string database)
 {
     private const int ReadableLengthMax = 24;
@@ -20,30 +21,40 @@ internal sealed class SourceSlot(SourceDatabase source, string database)
         $"geo_move_{string.Concat(database.Where(char.IsAsciiLetterOrDigit).Take(ReadableLengthMax).Select(char.ToLowerInvariant))}_"
         + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{source.Oid}/{database}")), 0, 4);
 
-    private string Row => $"pg_replication_slots WHERE slot_name = '{Name}'";
+    public SourcePublication Publication => new(Name);
+
+    private string Row => $"pg_replication_slots s WHERE slot_name = '{Name}'";
+
+    /// <summary>Writes a transaction that the stream gets. Returns a position after all earlier commits, and not after its own.</summary>
+    public static async Task<NpgsqlLogSequenceNumber> MarkAsync(DatabaseConnection connection)
+    {
+        // A slot reads only the log that is on disk. This commit puts all earlier ones there, also those that did not wait for it.
+        var position = await connection.ValueAsync(
+            "BEGIN; SET LOCAL synchronous_commit = local; SELECT pg_logical_emit_message(true, 'geo move', ''); COMMIT");
+        return NpgsqlLogSequenceNumber.Parse(position!);
+    }
 
     /// <summary>Returns whether the source has the slot or the publication.</summary>
     public async Task<bool> ExistsAsync(DatabaseConnection connection) =>
-        await connection.ValueAsync($"SELECT 1 FROM {Row} UNION SELECT 1 FROM pg_publication WHERE pubname = '{Name}'") is not null;
+        await connection.ValueAsync($"SELECT 1 FROM {Row} UNION SELECT 1 FROM {Publication.Row}") is not null;
 
-    /// <summary>Replaces both. Returns the position from which the slot has all changes of the tables.</summary>
-    public async Task<NpgsqlLogSequenceNumber> CreateAsync(DatabaseConnection connection, IEnumerable<SourceTable> tables)
+    /// <summary>Replaces the slot and the publication. From version 17, the source's standbys can keep a copy of the slot.</summary>
+    public async Task CreateAsync(DatabaseConnection connection, IEnumerable<SourceTable> tables)
     {
         await DropAsync(connection);
-        var listed = string.Join(", ", tables.Select(static table => $"ONLY {table.Sql}"));
 
         // A slot reads the publication as it was at the time of each change, so the publication must be older.
-        await connection.ExecuteAsync($"CREATE PUBLICATION {Name}{(listed.Length > 0 ? $" FOR TABLE {listed}" : "")}");
-        return NpgsqlLogSequenceNumber.Parse(
-            (await connection.ValueAsync($"SELECT lsn FROM pg_create_logical_replication_slot('{Name}', 'pgoutput')"))!);
+        await Publication.CreateAsync(connection, tables);
+        await connection.ExecuteAsync(
+            $"SELECT pg_create_logical_replication_slot('{Name}', 'pgoutput'{(source.Version >= 17 ? ", failover => true" : "")})");
     }
 
-    /// <summary>Removes both, also if a command still uses the slot.</summary>
+    /// <summary>Removes the slot and the publication, also if a command still uses them.</summary>
     public async Task DropAsync(DatabaseConnection connection)
     {
         await ReleaseAsync(connection);
         await connection.ExecuteAsync($"SELECT pg_drop_replication_slot(slot_name) FROM {Row}");
-        await connection.ExecuteAsync($"DROP PUBLICATION IF EXISTS {Name}");
+        await Publication.DropAsync(connection);
     }
 
     /// <summary>Ends the connection that uses the slot, such as that of a command whose machine was lost, and waits for its end.</summary>
@@ -54,43 +65,29 @@ internal sealed class SourceSlot(SourceDatabase source, string database)
         }
     }
 
-    /// <summary>Returns what the slot keeps; null if it is gone, or if PostgreSQL has removed a part of its log.</summary>
-    public async Task<SlotStatus?> ReadStatusAsync(DatabaseConnection connection) =>
-        await connection.QueryAsync($"SELECT pg_current_wal_lsn() - restart_lsn, safe_wal_size FROM {Row} AND wal_status <> 'lost'")
-            is [[{ } kept, var safe]]
-            ? new(long.Parse(kept, CultureInfo.InvariantCulture), safe is null ? null : long.Parse(safe, CultureInfo.InvariantCulture))
-            : null;
-
-    /// <summary>Returns a position after all transactions that have committed, which the slot reaches without further writes.</summary>
-    public async Task<NpgsqlLogSequenceNumber> MarkAsync(DatabaseConnection connection)
+    /// <summary>Returns the state of the slot, also if it is gone.</summary>
+    public async Task<SlotStatus> ReadStatusAsync(DatabaseConnection connection)
     {
-        // A slot reads only the log that is on disk. This commit puts all earlier ones there, also those that did not wait for it.
-        await connection.ExecuteAsync("BEGIN; SET LOCAL synchronous_commit = local; SELECT pg_logical_emit_message(true, 'geo move', '')");
-        var position = NpgsqlLogSequenceNumber.Parse((await connection.ValueAsync("SELECT pg_current_wal_insert_lsn()"))!);
-        await connection.ExecuteAsync("COMMIT");
-        return position;
+        var rows = await connection.QueryAsync($"""
+            SELECT coalesce(pg_current_wal_lsn() - restart_lsn, 0), safe_wal_size, CASE
+                WHEN wal_status = 'lost' THEN coalesce(to_jsonb(s) ->> 'invalidation_reason', 'wal_removed')
+                WHEN NOT EXISTS (SELECT FROM {Publication.Row}) THEN 'publication' END
+            FROM {Row}
+            """);
+        if (rows is not [[{ } kept, var safe, var reason]])
+        {
+            return new(0, null, "it was dropped, or a failover has left it behind");
+        }
+
+        var loss = reason switch
+        {
+            null => null,
+            "publication" => "its publication was dropped",
+            "wal_removed" => "its log has reached max_slot_wal_keep_size",
+            "idle_timeout" => "it was idle for longer than idle_replication_slot_timeout",
+            _ => $"PostgreSQL has invalidated it ({reason})",
+        };
+        long? safeBytes = safe is null ? null : long.Parse(safe, CultureInfo.InvariantCulture);
+        return new(long.Parse(kept, CultureInfo.InvariantCulture), safeBytes, loss);
     }
-
-    /// <summary>Returns whether the slot has an insert, update, deletion or truncation from a position on. It ends the stream.</summary>
-    public async Task<bool> HasChangesAsync(DatabaseConnection connection, NpgsqlLogSequenceNumber from)
-    {
-        await ReleaseAsync(connection);
-        return await connection.ValueAsync($"""
-            SELECT 1 FROM pg_logical_slot_peek_binary_changes('{Name}', NULL, NULL, 'proto_version', '1', 'publication_names', '{Name}')
-            WHERE lsn >= '{from}' AND chr(get_byte(data, 0)) IN ('I', 'U', 'D', 'T') LIMIT 1
-            """) is not null;
-    }
-
-    /// <summary>Returns whether the publication is as it was created: one transaction has written it and all its tables.</summary>
-    public async Task<bool> IsIntactAsync(DatabaseConnection connection, int tables) => await connection.ValueAsync($"""
-        SELECT count(r.oid) = {tables} AND coalesce(bool_and(r.xmin = p.xmin), true)
-        FROM pg_publication p LEFT JOIN pg_publication_rel r ON prpubid = p.oid WHERE pubname = '{Name}'
-        """) == "t";
-
-    /// <summary>Returns whether a published table has lost its replica identity. PostgreSQL then refuses its updates.</summary>
-    public async Task<bool> BlocksUpdatesAsync(DatabaseConnection connection) => await connection.ValueAsync($"""
-        SELECT 1 FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid JOIN pg_class c ON c.oid = prrelid
-        WHERE pubname = '{Name}' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index
-            WHERE indrelid = c.oid AND indimmediate AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END)
-        """) is not null;
 }

@@ -1,35 +1,24 @@
 using System.Security.Cryptography;
-using NpgsqlTypes;
+using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving.Source;
 
-/// <summary>A state of the source.</summary>
-/// <param name="Position">It has the transactions that have committed before this position.</param>
-/// <param name="Digest">A digest of what the log does not have: the sequences, and the tables that are not followed.</param>
-internal sealed record SourceMark(NpgsqlLogSequenceNumber Position, string Digest);
-
-/// <summary>Finds out whether the source is still written.</summary>
-internal sealed class SourceWrites(Move move, ImmutableArray<string> sequences, ImmutableArray<SourceTable> tables)
+/// <summary>Finds the writes that the stream does not have, and the sessions that could still write.</summary>
+internal sealed class SourceWrites(Move move, MovePlan plan)
 {
     private const int ObjectsPerQuery = 100;
 
-    /// <summary>Returns the present state, and the calls that give each sequence of the target its value.</summary>
-    public async Task<(SourceMark Mark, ImmutableArray<string> Calls)> MarkAsync(DatabaseConnection source)
+    /// <summary>Returns a digest of the sequences and of the tables that are not followed, and the calls that set the sequences.</summary>
+    public async Task<(string Digest, ImmutableArray<string> Calls)> ReadAsync(DatabaseConnection source)
     {
-        var position = await move.Slot.MarkAsync(source);
-        var calls = await ReadAsync(source, sequences.Select(static name =>
+        var calls = await ReadAsync(source, plan.Sequences.Select(static name =>
             $"SELECT format('setval(%L, %s, %s)', {SqlText.Literal(name)}, last_value, is_called::text) FROM {name}"));
 
         // A changed row has the number of a newer transaction.
-        var versions = await ReadAsync(source, tables.Where(static table => !table.IsFollowed).Select(static table =>
-            $"SELECT concat_ws(' ', {table.Oid}, count(*), sum(xmin::text::bigint)) FROM ONLY {table.Sql}"));
-        var digest = SHA256.HashData(CopyLine.Encoding.GetBytes(string.Join('\n', calls.Concat(versions))));
-        return (new(position, Convert.ToHexString(digest)), calls);
+        var versions = await ReadAsync(source, plan.Tables.Where(static table => !table.IsFollowed).Select(static table =>
+            $"SELECT concat_ws(' ', {SqlText.Literal(table.Name)}, count(*), sum(xmin::text::bigint)) FROM ONLY {table.Sql}"));
+        return (Convert.ToHexString(SHA256.HashData(CopyLine.Encoding.GetBytes(string.Join('\n', calls.Concat(versions))))), calls);
     }
-
-    /// <summary>Returns whether a row or a sequence was changed after a mark. It ends the stream of the slot.</summary>
-    public async Task<bool> AreAfterAsync(DatabaseConnection source, SourceMark mark) =>
-        (await MarkAsync(source)).Mark.Digest != mark.Digest || await move.Slot.HasChangesAsync(source, mark.Position);
 
     /// <summary>Describes the sessions and prepared transactions that could still write.</summary>
     public Task<ImmutableArray<string>> ListWritersAsync(DatabaseConnection source) => source.ListAsync($"""

@@ -1,12 +1,15 @@
 using System.Globalization;
-using NpgsqlTypes;
-using OrleansGeo.Cli.Moving.Source;
+using Npgsql;
 
 namespace OrleansGeo.Cli.Moving.Target;
 
-/// <summary>The objects that a move creates and copies. The move chooses them once, when it begins.</summary>
-internal sealed record MovePlan(
-    SourceSchema Schema, ImmutableArray<SchemaStep> Steps, ImmutableArray<SourceTable> Tables, ImmutableArray<string> Sequences);
+/// <summary>The last transaction of the source that the target has, as <see cref="Source.Change.Begin"/> names it.</summary>
+internal sealed record AppliedTransaction(ulong Position, string Identity);
+
+/// <summary>The state of the source in which the target was shown to be complete.</summary>
+/// <param name="Digest">The digest of <see cref="Source.SourceWrites"/>.</param>
+/// <param name="LeftOut">The objects that the source has got during the move, and that the user has left out.</param>
+internal sealed record MoveEnd(string Digest, ImmutableArray<string> LeftOut);
 
 /// <summary>
 /// The progress of a move. It is a table of the target, which each transaction of the move changes together with its work. So a restarted
@@ -21,63 +24,74 @@ internal sealed class MoveState
     /// <summary>Begins a transaction. A move is the only writer of its target, so it needs no stronger isolation.</summary>
     public const string Begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
-    private const int NamesPerStatement = 1_000;
+    private const int PieceCharacters = 250_000;
+    private const int RecordsPerStatement = 100;
     private const string Table = "geo_move.state";
     private const string RunRow = "kind = 'move' AND name = 'run'";
 
     private readonly string _run;
-    private readonly ILookup<string, (string Name, string Value)> _rows;
 
-    private MoveState(string run, List<string?[]> rows) =>
-        (_run, _rows) = (run, rows.ToLookup(static row => row[0]!, static row => (row[1]!, row[2]!), StringComparer.Ordinal));
+    private MoveState(string run, ILookup<string, StateRecord> records)
+    {
+        var single = records[StateRecord.Move].ToDictionary(static one => one.Name, StringComparer.Ordinal);
+        var progress = records[StateRecord.Table].ToDictionary(static one => Number(one.Name), static one => one.Read<TableProgress>()!);
+        var ranges = records[StateRecord.Range].Select(static one => (Name: one.Name.Split('/'), Keys: one.Read<KeyRange>()))
+            .Where(static one => one.Keys is not null)
+            .ToLookup(static one => Number(one.Name[0]), static one => KeyValuePair.Create(Number(one.Name[1]), one.Keys!));
+        _run = run;
+        Plan = new StateRecord("", "", string.Concat(records[StateRecord.Plan].Select(static one => one.Value))).Read<MovePlan>()!;
+        Tables =
+        [
+            .. Plan.Tables.Select((table, number) => new MovedTable(
+                number, table, progress.GetValueOrDefault(number, new(TablePhase.Empty)), ranges[number].ToImmutableDictionary())),
+        ];
+        StepsDone = single.GetValueOrDefault("steps")?.Read<int>() ?? 0;
+        Applied = single.GetValueOrDefault("applied")?.Read<AppliedTransaction>();
+        End = single.GetValueOrDefault("end")?.Read<MoveEnd>();
+        IsAnnounced = single.GetValueOrDefault("announced")?.Read<bool>() ?? false;
+    }
 
-    /// <summary>The lines of the localities with which the move has begun.</summary>
-    public IEnumerable<string> Localities => _rows["locality"].Select(static row => row.Name).Order(StringComparer.Ordinal);
+    public MovePlan Plan { get; }
 
-    /// <summary>The source's schema when the move began.</summary>
-    public SourceSchema Schema => new(_rows["object"].ToDictionary(StringComparer.Ordinal));
+    public ImmutableArray<MovedTable> Tables { get; }
 
-    /// <summary>The names of the sequences.</summary>
-    public ImmutableArray<string> Sequences => [.. _rows["sequence"].Select(static row => row.Name)];
+    /// <summary>The tables whose changes the stream has.</summary>
+    public ImmutableArray<MovedTable> Followed => Tables.RemoveAll(static table => !table.Source.IsFollowed);
 
-    /// <summary>The steps that were not executed yet, in their order.</summary>
-    public ImmutableArray<(string Name, SchemaStep Step)> Steps =>
-        [.. _rows["step"].Select(static row => (row.Name, SchemaStep.Parse(row.Value)))];
+    /// <summary>The number of the first steps of the plan that the target has.</summary>
+    public int StepsDone { get; private set; }
 
-    /// <summary>The tables by their oids. Each has the position of the snapshot of its copy, or null before that copy.</summary>
-    public Dictionary<uint, NpgsqlLogSequenceNumber?> Tables =>
-        _rows["table"].ToDictionary(static row => uint.Parse(row.Name, CultureInfo.InvariantCulture), static row => PositionOf(row.Value));
+    /// <summary>The target has this transaction and all earlier ones; null before the first.</summary>
+    public AppliedTransaction? Applied { get; private set; }
 
-    /// <summary>The target has the transactions that have committed before this position; null until the slot exists.</summary>
-    public NpgsqlLogSequenceNumber? Position => PositionOf(Get("position"));
-
-    /// <summary>True if the last comparison found all tables equal.</summary>
-    public bool IsVerified => Get("verified") == bool.TrueString;
-
-    /// <summary>The last state of the source that the target will ever get, because it has foreign keys and triggers; or null.</summary>
-    public SourceMark? End => Get("end").Split(' ') is [var position, var digest] ? new(PositionOf(position)!.Value, digest) : null;
+    /// <summary>Null until a command may have printed the address. From then on the target may be in use, and gets no more rows.</summary>
+    public MoveEnd? End { get; private set; }
 
     /// <summary>True if a command has told its user to start the application.</summary>
-    public bool IsAnnounced => Get("announced") == bool.TrueString;
+    public bool IsAnnounced { get; private set; }
 
     /// <summary>Returns the identity of the source that is being moved into a database; null if there is no move.</summary>
-    public static async Task<string?> FindSourceAsync(DatabaseConnection target) =>
-        await target.ValueAsync("SELECT 1 FROM pg_catalog.pg_tables WHERE schemaname = 'geo_move' AND tablename = 'state'") is null
-            ? null
-            : await target.ValueAsync($"SELECT value FROM {Table} WHERE kind = 'move' AND name = 'source'");
+    public static async Task<string?> FindSourceAsync(DatabaseConnection target)
+    {
+        try
+        {
+            return await target.ValueAsync($"SELECT value FROM {Table} WHERE kind = 'move' AND name = 'source'");
+        }
+        catch (PostgresException failed) when (failed.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Records the beginning of a move.</summary>
-    public static async Task CreateAsync(DatabaseConnection target, Move move, MovePlan plan)
+    public static async Task CreateAsync(DatabaseConnection target, string source, MovePlan plan)
     {
         string[][] rows =
         [
-            ["move", "source", move.Source.Identity],
-            .. ((string[])["run", "position", "verified", "end", "announced"]).Select(static name => (string[])["move", name, ""]),
-            .. (move.Localities?.Lines ?? []).Select(static line => (string[])["locality", line, ""]),
-            .. plan.Schema.Digests.Select(static pair => (string[])["object", pair.Key, pair.Value]),
-            .. plan.Steps.Select(static (step, number) => (string[])["step", $"{number:D7}", step.ToLine()]),
-            .. plan.Tables.Select(static table => (string[])["table", $"{table.Oid}", ""]),
-            .. plan.Sequences.Select(static name => (string[])["sequence", name, ""]),
+            [StateRecord.Move, "source", source],
+            [StateRecord.Move, "run", ""],
+            .. StateRecord.Of("", "", plan).Value.Chunk(PieceCharacters)
+                .Select(static (piece, number) => (string[])[StateRecord.Plan, $"{number:D7}", new(piece)]),
         ];
         await target.ExecuteAsync(
             $"{Begin}; CREATE SCHEMA geo_move; CREATE TABLE {Table} (kind text, name text, value text NOT NULL, PRIMARY KEY (kind, name))");
@@ -86,7 +100,7 @@ internal sealed class MoveState
     }
 
     /// <summary>Begins an attempt of a command. Only its first one takes the move from another command.</summary>
-    public static async Task<MoveState> ClaimAsync(DatabaseConnection target, Guid command, bool isFirst, bool forgetsVerification)
+    public static async Task<MoveState> ClaimAsync(DatabaseConnection target, Guid command, bool isFirst)
     {
         var run = $"{command}/{Guid.NewGuid()}";
         var claim = $"UPDATE {Table} SET value = '{run}' WHERE {RunRow}{(isFirst ? "" : $" AND value LIKE '{command}/%'")}";
@@ -95,69 +109,58 @@ internal sealed class MoveState
             throw MoveFailures.TakenOver();
         }
 
-        if (forgetsVerification)
+        var records = (await target.QueryAsync($"SELECT kind, name, value FROM {Table} ORDER BY kind, name"))
+            .ToLookup(static row => row[0]!, static row => new StateRecord(row[0]!, row[1]!, row[2]!), StringComparer.Ordinal);
+        if (!records.Contains(StateRecord.Plan))
         {
-            await target.ExecuteAsync(SetVerified(false));
+            throw MoveFailures.Stop("an earlier version of geo has begun this move", MoveFailures.BeginAgain);
         }
 
-        return new(run, await target.QueryAsync($"SELECT kind, name, value FROM {Table} ORDER BY kind, name"));
+        return new(run, records);
     }
-
-    /// <summary>Returns the statement that sets <see cref="Position"/>.</summary>
-    public static string SetPosition(NpgsqlLogSequenceNumber position) => Set("move", "position", $"{position}");
-
-    /// <summary>Returns the statement that sets the position of a table.</summary>
-    public static string SetCopied(SourceTable table, NpgsqlLogSequenceNumber? position) => Set("table", $"{table.Oid}", $"{position}");
-
-    /// <summary>Returns the statement that sets <see cref="IsVerified"/>.</summary>
-    public static string SetVerified(bool isVerified) => Set("move", "verified", $"{isVerified}");
-
-    /// <summary>Returns the statement that sets <see cref="End"/>.</summary>
-    public static string SetEnd(SourceMark end) => Set("move", "end", $"{end.Position} {end.Digest}");
-
-    /// <summary>Returns the statement that sets <see cref="IsAnnounced"/>.</summary>
-    public static string SetAnnounced() => Set("move", "announced", bool.TrueString);
-
-    /// <summary>Returns the statements that record steps as executed.</summary>
-    public static IEnumerable<string> RemoveSteps(IEnumerable<string> names) => names.Chunk(NamesPerStatement)
-        .Select(static some => $"DELETE FROM {Table} WHERE kind = 'step' AND name IN ({SqlText.Literals(some)})");
 
     /// <summary>Removes the record of a move.</summary>
     public static Task DropAsync(DatabaseConnection target) =>
         target.ExecuteAsync($"{Begin}; DROP TABLE {Table}; DROP SCHEMA geo_move; COMMIT");
 
-    /// <summary>Ends a transaction of the move with the statements that record its work.</summary>
-    public async Task CommitAsync(DatabaseConnection target, params IEnumerable<string> records)
-    {
-        var fence = $"UPDATE {Table} SET value = value WHERE {RunRow} AND value = '{_run}' RETURNING name";
-        if (await target.ValueAsync(fence) is null)
-        {
-            throw MoveFailures.TakenOver();
-        }
+    public StateRecord SetStepsDone(int steps) => StateRecord.Of(StateRecord.Move, "steps", StepsDone = steps);
 
-        await target.ExecuteAsync(string.Join("; ", records.Append("COMMIT")));
+    public StateRecord SetApplied(AppliedTransaction transaction) => StateRecord.Of(StateRecord.Move, "applied", Applied = transaction);
+
+    public StateRecord SetEnd(MoveEnd end) => StateRecord.Of(StateRecord.Move, "end", End = end);
+
+    public StateRecord SetAnnounced() => StateRecord.Of(StateRecord.Move, "announced", IsAnnounced = true);
+
+    /// <summary>Ends a transaction of the move with the records of its work.</summary>
+    public async Task CommitAsync(DatabaseConnection target, params IEnumerable<StateRecord> records)
+    {
+        // The lock is shared, so that the commits of several connections do not wait for each other.
+        await CheckAsync(target, " FOR SHARE");
+        var rows = records.Select(static one => $"({SqlText.Literals([one.Kind, one.Name, one.Value])})");
+        var statements = rows.Chunk(RecordsPerStatement).Select(static some => $"UPSERT INTO {Table} VALUES {string.Join(", ", some)}");
+        await target.ExecuteAsync(statements.Append("COMMIT"));
     }
 
-    /// <summary>Executes statements that change the record, in a transaction of their own.</summary>
-    public async Task RecordAsync(DatabaseConnection target, params IEnumerable<string> records)
+    /// <summary>Commits some records in a transaction of their own.</summary>
+    public async Task RecordAsync(DatabaseConnection target, params IEnumerable<StateRecord> records)
     {
-        await target.ExecuteAsync(Begin);
-        await CommitAsync(target, records);
+        if (records.ToList() is [_, ..] some)
+        {
+            await target.ExecuteAsync(Begin);
+            await CommitAsync(target, some);
+        }
     }
 
     /// <summary>Fails if another command has the move.</summary>
-    public async Task CheckAsync(DatabaseConnection target)
+    public Task CheckAsync(DatabaseConnection target) => CheckAsync(target, "");
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    private async Task CheckAsync(DatabaseConnection target, string locking)
     {
-        if (await target.ValueAsync($"SELECT value FROM {Table} WHERE {RunRow}") != _run)
+        if (await target.ValueAsync($"SELECT value FROM {Table} WHERE {RunRow}{locking}") != _run)
         {
             throw MoveFailures.TakenOver();
         }
     }
-
-    private static string Set(string kind, string name, string value) =>
-        $"UPDATE {Table} SET value = '{value}' WHERE kind = '{kind}' AND name = '{name}'";
-
-    private static NpgsqlLogSequenceNumber? PositionOf(string text) => text is "" ? null : NpgsqlLogSequenceNumber.Parse(text);
-
-    private string Get(string name) => _rows["move"].Single(row => row.Name == name).Value;
 }

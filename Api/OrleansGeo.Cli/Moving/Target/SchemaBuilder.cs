@@ -1,39 +1,34 @@
 using Npgsql;
+using OrleansGeo.Cli.Moving.Source;
 
 namespace OrleansGeo.Cli.Moving.Target;
 
 /// <summary>Executes the steps of a move that are left.</summary>
 internal sealed class SchemaBuilder(MoveProgress progress, DatabaseConnection target, MoveState state)
 {
-    /// <summary>
-    /// Creates the objects of a stage, in as few transactions as the target accepts. An index costs nothing in the transaction that creates
-    /// its table, and several round trips in a later one.
-    /// </summary>
-    /// <param name="stage">The stage.</param>
-    /// <param name="prepareCommit">Is called before each commit. It returns a further statement for the record, or fails.</param>
-    public async Task CreateAsync(SchemaStage stage, Func<Task<string>>? prepareCommit = null)
-    {
-        var steps = StepsOf(stage);
-        for (var (done, size) = (0, steps.Length); done < steps.Length;)
-        {
-            var part = steps[done..Math.Min(done + size, steps.Length)];
-            await target.ExecuteAsync(MoveState.Begin);
-            foreach (var (number, (_, step)) in part.Index())
-            {
-                progress.Show($"Creating: {done + number} of {steps.Length} objects");
-                await MoveFailures.NameAsync($"creating the {step.Title}", () => step.ExecuteAsync(target));
-            }
+    private const int TablesPerLock = 500;
 
+    /// <summary>
+    /// Gives the target exactly the objects up to a stage, in as few transactions as it accepts. An index costs nothing in the transaction
+    /// that creates its table, and several round trips in a later one.
+    /// </summary>
+    public async Task BuildAsync(SchemaStage stage)
+    {
+        var wanted = state.Plan.Steps.Count(step => step.Stage <= stage);
+        for (var size = state.Plan.Steps.Length; state.StepsDone != wanted;)
+        {
+            var (from, to) = (state.StepsDone, Math.Clamp(wanted, state.StepsDone - size, state.StepsDone + size));
             try
             {
-                var records = MoveState.RemoveSteps(part.Select(static step => step.Name));
-                await state.CommitAsync(target, prepareCommit is null ? records : records.Append(await prepareCommit()));
-                done += part.Length;
+                await target.ExecuteAsync(MoveState.Begin);
+                await ExecuteAsync(from, to);
+                await state.CommitAsync(target, state.SetStepsDone(to));
             }
-            catch (PostgresException failed) when (failed.SqlState == PostgresErrorCodes.ProgramLimitExceeded && part.Length > 1)
+            catch (PostgresException failed) when (failed.SqlState == PostgresErrorCodes.ProgramLimitExceeded && Math.Abs(to - from) > 1)
             {
                 await target.ExecuteAsync("ROLLBACK");
-                size = (part.Length + 1) / 2;
+                state.SetStepsDone(from);
+                size = (Math.Abs(to - from) + 1) / 2;
             }
         }
     }
@@ -41,14 +36,13 @@ internal sealed class SchemaBuilder(MoveProgress progress, DatabaseConnection ta
     /// <summary>Validates the foreign keys, while their tables stay in use. Returns false if rows of the source violate some.</summary>
     public async Task<bool> ValidateAsync()
     {
-        var (steps, areValid) = (StepsOf(SchemaStage.Validation), true);
-        foreach (var (number, (name, step)) in steps.Index())
+        var (steps, areValid) = (state.Plan.Steps.RemoveAll(static step => step.Stage != SchemaStage.Validation), true);
+        foreach (var (number, step) in steps.Index())
         {
             progress.Show($"Validating: {number} of {steps.Length} foreign keys");
             try
             {
-                await step.ExecuteAsync(target);
-                await state.RecordAsync(target, MoveState.RemoveSteps([name]));
+                await target.ExecuteAsync(step.Statements);
             }
             catch (PostgresException failed) when (!MoveFailures.IsTemporary(failed))
             {
@@ -60,6 +54,33 @@ internal sealed class SchemaBuilder(MoveProgress progress, DatabaseConnection ta
         return areValid;
     }
 
-    private ImmutableArray<(string Name, SchemaStep Step)> StepsOf(SchemaStage stage) =>
-        [.. state.Steps.Where(step => step.Step.Stage == stage)];
+    private async Task ExecuteAsync(int from, int to)
+    {
+        var steps = state.Plan.Steps[Math.Min(from, to)..Math.Max(from, to)];
+        await LockTablesAsync(steps.Where(static step => step.Stage == SchemaStage.Switch));
+        foreach (var (number, step) in steps.Index())
+        {
+            progress.Activity = () => $"{(from < to ? "Creating" : "Removing")}: {number} of {steps.Length} objects";
+            progress.Show(progress.Activity());
+            IEnumerable<string> statements = from < to ? step.Statements : step.Undo is { } undo ? [undo] : [];
+            try
+            {
+                await target.ExecuteAsync(statements);
+            }
+            catch (PostgresException failed) when (!MoveFailures.IsTemporary(failed))
+            {
+                throw MoveFailures.Stop(
+                    $"the target has refused the {step.Title}: {MoveFailures.Describe(failed)}",
+                    $"if its schema was changed by hand, undo that and run the command again; or else {MoveFailures.BeginAgain}");
+            }
+        }
+    }
+
+    // One lock of all tables costs the round trips that each foreign key or trigger would cost for its own tables.
+    private Task LockTablesAsync(IEnumerable<SchemaStep> steps)
+    {
+        var named = steps.SelectMany(static step => DumpedName.FindAll(step.Statements[0])).ToHashSet();
+        var tables = state.Plan.Tables.Where(table => named.Contains(new(table.Schema, table.Table))).Select(static table => table.Sql);
+        return target.ExecuteAsync(tables.Chunk(TablesPerLock).Select(static some => $"LOCK TABLE {string.Join(", ", some)}"));
+    }
 }

@@ -1,6 +1,4 @@
-using System.Globalization;
 using OrleansGeo.Cli.Moving.Source;
-using OrleansGeo.Sql;
 
 namespace OrleansGeo.Cli.Moving.Target;
 
@@ -18,7 +16,11 @@ internal enum SchemaStage
 }
 
 /// <summary>The statements that create one object of the source on the target.</summary>
-internal sealed record SchemaStep(SchemaStage Stage, string Title, ImmutableArray<string> Statements)
+/// <param name="Stage">Its phase.</param>
+/// <param name="Title">The title of the object.</param>
+/// <param name="Statements">The statements.</param>
+/// <param name="Undo">For a foreign key or trigger, the statement that removes it if the source turns out to be still in use.</param>
+internal sealed record SchemaStep(SchemaStage Stage, string Title, ImmutableArray<string> Statements, string? Undo = null)
 {
     private const string NotValid = " NOT VALID";
 
@@ -33,51 +35,38 @@ internal sealed record SchemaStep(SchemaStage Stage, string Title, ImmutableArra
             stage = dumped.Kind switch
             {
                 DumpedObject.ForeignKey or DumpedObject.Trigger => SchemaStage.Switch,
-                "COMMENT" => stage,
+                DumpedObject.Comment => stage,
                 _ => SchemaStage.Tables,
             };
             var (step, first) = (new SchemaStep(stage, dumped.Title, dumped.Statements), dumped.Statements[0]);
-            if (dumped.Kind == DumpedObject.ForeignKey && !first.EndsWith(NotValid, StringComparison.Ordinal))
+            yield return (dumped, dumped.Kind switch
             {
-                yield return (dumped, [step.WithFirst(first + NotValid), new(SchemaStage.Validation, dumped.Title, [ValidationOf(first)])]);
-            }
-            else
-            {
-                yield return (dumped, [localityOf(dumped) is { } locality ? step.WithFirst(LocalityFile.AddTo(first, locality)) : step]);
-            }
+                DumpedObject.ForeignKey => OfForeignKey(step with { Undo = OfConstraint(first, "DROP") }),
+                DumpedObject.Trigger => [step with { Undo = DropOfTrigger(first) }],
+                _ => [localityOf(dumped) is { } locality ? step.WithFirst(LocalityFile.AddTo(first, locality)) : step],
+            });
         }
     }
 
-    /// <summary>Reads a step from its <see cref="ToLine"/>.</summary>
-    public static SchemaStep Parse(string line)
-    {
-        var values = CopyLine.Split(line);
-        return new((SchemaStage)int.Parse(values[0]!, CultureInfo.InvariantCulture), values[1]!, [.. values[2..].OfType<string>()]);
-    }
-
-    /// <summary>Returns the form in which a move stores it.</summary>
-    public string ToLine() => CopyLine.Of([((int)Stage).ToString(CultureInfo.InvariantCulture), Title, .. Statements]);
-
-    /// <summary>Executes the statements.</summary>
-    public async Task ExecuteAsync(DatabaseConnection target)
-    {
-        foreach (var statement in Statements)
-        {
-            await target.ExecuteAsync(statement);
-        }
-    }
+    private static ImmutableArray<SchemaStep> OfForeignKey(SchemaStep step) => step.Statements[0] is var first
+        && first.EndsWith(NotValid, StringComparison.Ordinal)
+            ? [step]
+            : [step.WithFirst(first + NotValid), new(SchemaStage.Validation, step.Title, [OfConstraint(first, "VALIDATE")])];
 
     // The statement is "ALTER TABLE ONLY table ADD CONSTRAINT name …". Names without quotes have no capital letters.
-    private static string ValidationOf(string addition)
+    private static string OfConstraint(string addition, string verb)
     {
-        var add = SqlPiece.Read(addition, 0);
-        while (addition[add.Start..add.End] is not ("ADD" or ""))
-        {
-            add = SqlPiece.Read(addition, add.End);
-        }
+        var words = SqlWord.Split(addition);
+        var add = words.FindIndex(static word => word.Text == "ADD");
+        return $"{addition[..words[add].Start]}{verb} CONSTRAINT {words[add + 2].Text}";
+    }
 
-        var name = SqlPiece.Read(addition, SqlPiece.Read(addition, add.End).End);
-        return $"{addition[..add.Start]}VALIDATE{addition[add.End..name.End]}";
+    // The statement is "CREATE TRIGGER name … ON schema.table …".
+    private static string DropOfTrigger(string creation)
+    {
+        var words = SqlWord.Split(creation);
+        var (name, on) = (words.FindIndex(static word => word.Text == "TRIGGER") + 1, words.FindIndex(static word => word.Text == "ON"));
+        return $"DROP TRIGGER {words[name].Text} {creation[words[on].Start..words[on + 3].End]}";
     }
 
     private SchemaStep WithFirst(string statement) => this with { Statements = Statements.SetItem(0, statement) };

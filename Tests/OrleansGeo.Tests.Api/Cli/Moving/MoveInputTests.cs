@@ -21,6 +21,11 @@ public sealed class MoveInputTests : IDisposable
     [InlineData("only these parameters", "postgres://127.0.0.1/shop?secret", "shop")]
     [InlineData("a host and a database", "postgres://ann:secret@127.0.0.1", "shop")]
     [InlineData("sslmode must be", Source + "?sslmode=on", "shop")]
+    [InlineData("needs the file", Source + "?sslmode=verify-ca&sslrootcert=missing", "shop")]
+    [InlineData("needs sslmode=verify-full", Source + "?sslmode=require&sslrootcert=system", "shop")]
+    [InlineData("only these parameters", Source + "?sslcrl=revoked", "shop")]
+    [InlineData("require_auth must be", Source + "?require_auth=trust", "shop")]
+    [InlineData("one for each host", "postgres://ann:secret@/shop?host=a,b,c&port=1,2", "shop")]
     [InlineData("Unrecognized", "a", "b", Source)]
     [InlineData("Unrecognized", "a", "b", "Host=h;Password=secret")]
     [InlineData("name of a database", Source, Source)]
@@ -42,10 +47,29 @@ public sealed class MoveInputTests : IDisposable
     {
         var variables = new Dictionary<string, string> { ["PGPASSWORD"] = "secret", ["PGUSER"] = "bo" };
         var address = SourceAddress.Parse("postgresql://a%40b@[::1]/my%20shop?sslmode=require", variables.GetValueOrDefault);
-        var settings = address.ToSettings();
+        var settings = address.Servers[0][0].ToSettings();
         Assert.Equal(("::1", "my shop", "a@b", "secret"), (settings.Host, settings.Database, settings.Username, settings.Password));
         Assert.DoesNotContain("secret", address.ToString(), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("postgres://a,b:7/shop", "a:5432 Require, a:5432 Disable, b:7 Require, b:7 Disable")]
+    [InlineData("postgres:///shop?host=/run/postgresql&sslmode=verify-full", "/run/postgresql:5432 Disable")]
+    [InlineData("postgres://%2Frun:7/shop?sslmode=require", "/run:7 Disable")]
+    [InlineData("postgres://a/shop?sslrootcert=system", "a:5432 VerifyFull")]
+    [InlineData("postgres://a/shop?sslmode=allow&require_auth=scram-sha-256,md5", "a:5432 Disable, a:5432 Require")]
+    public void Address_has_the_routes_that_libpq_would_try(string url, string expected)
+    {
+        var routes = SourceAddress.Parse(url, static name => name == "HOME" ? "/missing" : null).Servers.SelectMany(static some => some);
+        var settings = routes.Select(static route => route.ToSettings());
+        Assert.Equal(expected, string.Join(", ", settings.Select(static one => $"{one.Host}:{one.Port} {one.SslMode}")));
+    }
+
+    [Fact]
+    public void Variable_of_libpq_that_a_move_cannot_follow_is_refused() => Assert.Contains(
+        "PGSSLCRL",
+        Assert.Throws<CommandFailedException>(() => SourceAddress.Parse(Source, static name => name == "PGSSLCRL" ? "a" : null)).Message,
+        StringComparison.Ordinal);
 
     [Theory]
     [InlineData("prices GLOBAL", "line 1: write SCHEMA.TABLE")]
@@ -98,7 +122,6 @@ public sealed class MoveInputTests : IDisposable
                 "Switch: COMMENT ON CONSTRAINT \"a b\" ON public.add IS ';'",
             ],
             SchemaStep.Plan(objects, static _ => null).SelectMany(static planned => planned.Steps)
-                .Select(static step => SchemaStep.Parse(step.ToLine()))
                 .Select(static step => $"{step.Stage}: {Assert.Single(step.Statements)}"));
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Npgsql;
 using OrleansGeo.Cli;
 using OrleansGeo.Tests.Api.Demo;
 
@@ -85,11 +86,9 @@ public sealed class LargeMoveTests(MoveServers servers) : IClassFixture<MoveServ
     [Fact]
     public async Task Database_of_the_newest_PostgreSQL_arrives_across_its_restart()
     {
-        var programs = Environment.GetEnvironmentVariable("GEO_NEW_POSTGRES");
-        Assert.SkipWhen(programs is null, "NOT TESTED: GEO_NEW_POSTGRES does not name the folder with the programs of PostgreSQL 18.");
-        using var postgres = MoveServers.StartPostgres(programs);
+        using var postgres = MoveServers.StartPostgres(MoveServers.NewPrograms());
         await using var move = await servers.CreateAsync(MoveTests.Shop, postgres: postgres);
-        var following = await move.FollowAsync("--pg-dump", Path.Combine(programs, "pg_dump"));
+        var following = await move.FollowAsync();
         foreach (var change in MoveTests.ShopChanges)
         {
             await move.SourceAsync(change);
@@ -103,6 +102,76 @@ public sealed class LargeMoveTests(MoveServers servers) : IClassFixture<MoveServ
 
         await move.FinishAsync();
         await move.AssertEqualAsync(MoveTests.ShopTables);
+    }
+
+    [Fact]
+    public async Task Failover_of_a_source_that_keeps_its_slots_costs_only_the_table_whose_commit_was_lost()
+    {
+        using var primary = MoveServers.StartPostgres(MoveServers.NewPrograms(), "-c hot_standby_feedback=on");
+        await using var move = await servers.CreateAsync(MoveRepairTests.Tables, postgres: primary);
+        await move.SuperuserAsync("SELECT pg_create_physical_replication_slot('standby', true)");
+        using var standby = primary.StartStandby("standby");
+        await using var session = new NpgsqlConnection($"{standby.ConnectionString};Pooling=false");
+        await session.OpenAsync(TestContext.Current.CancellationToken);
+        await SetAsync(session, "primary_slot_name = 'standby'");
+        await SetAsync(session, $"primary_conninfo = 'host=127.0.0.1 port={primary.Port} user=postgres dbname=postgres'");
+        await SetAsync(session, "sync_replication_slots = on");
+        move.SourceUrl = move.SourceUrl[..move.SourceUrl.LastIndexOf('/')]
+            + $",127.0.0.1:{standby.Port}/{move.Name}?target_session_attrs=primary";
+        var following = await move.FollowAsync();
+        await following.UntilAsync("the standby has the slot", async () =>
+        {
+            await move.SuperuserAsync("SELECT pg_log_standby_snapshot()");
+            return await TestMove.QueryAsync(session, "SELECT FROM pg_replication_slots WHERE synced AND NOT temporary") is [_];
+        });
+
+        standby.Pause();
+        await move.SuperuserAsync("SELECT pg_terminate_backend(active_pid, 60000) FROM pg_replication_slots WHERE slot_name = 'standby'");
+        await move.SourceAsync("UPDATE t SET n = 1");
+        await move.UntilEqualAsync(following, "SELECT sum(n) FROM t");
+        primary.Kill();
+        standby.Resume();
+        await TestMove.QueryAsync(session, "SELECT pg_promote()");
+        await session.CloseAsync();
+        move.SourcePort = standby.Port;
+        await move.SourceAsync("INSERT INTO t VALUES (200, 2)");
+
+        await move.UntilEqualAsync(following, "SELECT sum(n) FROM t");
+        await move.FinishAsync();
+        await move.AssertEqualAsync("t", "same");
+        Assert.Equal(["Creating the slot", "Copied public.same, public.t", "Copied public.t"], MoveRepairTests.WorkIn(move.Output));
+
+        static async Task SetAsync(NpgsqlConnection connection, string setting)
+        {
+            await TestMove.QueryAsync(connection, $"ALTER SYSTEM SET {setting}");
+            await TestMove.QueryAsync(connection, "SELECT pg_reload_conf()");
+        }
+    }
+
+    [Fact]
+    public async Task Pause_for_a_hundred_tables_with_foreign_keys_is_measured()
+    {
+        await using var demo = new DemoFixture();
+        await demo.InitializeAsync();
+        await using var move = await servers.CreateAsync(
+            """
+            DO $$BEGIN FOR i IN 1..100 LOOP
+                EXECUTE format('CREATE TABLE t%s (id serial PRIMARY KEY, a int REFERENCES t%s, b int REFERENCES t1, note text);
+                    CREATE INDEX ON t%1$s (a); CREATE INDEX ON t%1$s (b);
+                    INSERT INTO t%1$s (a, b, note) SELECT n, n, md5(n::text) FROM generate_series(1, 1000) n', i, greatest(i - 1, 1));
+            END LOOP; END$$
+            """,
+            demo.Host);
+        var (start, following) = (Stopwatch.StartNew(), move.Start());
+        await UntilLongAsync(following, () => Task.FromResult(following.Output.Contains(MoveProcess.Following, StringComparison.Ordinal)));
+
+        var (untilFollowing, pause, last) = (start.Elapsed, Stopwatch.StartNew(), move.Start("--finish"));
+        await last.SaysAsync("Start the application");
+
+        TestContext.Current.SendDiagnosticMessage(
+            $"it followed after {untilFollowing.TotalSeconds:F0} s; writes were stopped for {pause.Elapsed.TotalSeconds:F1} s");
+        await last.EndsWithAsync(ExitCodes.Done);
+        await move.AssertEqualAsync("t100", "(SELECT count(*) FROM pg_constraint WHERE contype = 'f' AND convalidated) k");
     }
 
     // Waits until the target has what the source has now.

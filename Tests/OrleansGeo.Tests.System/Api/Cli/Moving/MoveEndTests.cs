@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using OrleansGeo.Cli;
+using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Tests.Api.Cli.Moving;
 
@@ -8,6 +10,8 @@ public sealed class MoveEndTests(MoveServers servers) : IClassFixture<MoveServer
     private const string Tables = """
         CREATE TABLE t (id int PRIMARY KEY, parent int REFERENCES t);
         CREATE TABLE log (n int);
+        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO log VALUES (NEW.id); RETURN NULL; END';
+        CREATE TRIGGER note AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION note();
         INSERT INTO t VALUES (1)
         """;
 
@@ -32,49 +36,60 @@ public sealed class MoveEndTests(MoveServers servers) : IClassFixture<MoveServer
     }
 
     [Theory]
-    [InlineData("INSERT INTO t VALUES (2)")]
-    [InlineData("INSERT INTO log VALUES (2)")]
-    public async Task Write_while_the_foreign_keys_are_created_arrives(string write)
+    [InlineData("COMMENT ON TABLE t IS 'held'", "INSERT INTO t VALUES (2)")]
+    [InlineData("SELECT FROM t", "INSERT INTO log VALUES (2)")]
+    [InlineData("SELECT FROM t", "ALTER TABLE t ALTER id TYPE int USING id + 1")]
+    public async Task Write_while_the_foreign_keys_are_created_arrives_without_firing_triggers(string obstacle, string write)
     {
         await using var move = await servers.CreateAsync(Tables);
 
-        var finishing = await FinishWithLateWriteAsync(move, "COMMENT ON TABLE t IS 'held'", write);
+        var finishing = await FinishWithLateWriteAsync(move, obstacle, write);
 
         Assert.Contains("Trying again: the source", await finishing.EndsWithAsync(ExitCodes.Done), StringComparison.Ordinal);
-        await move.AssertEqualAsync("t", "log");
+        await move.AssertEqualAsync("t", "log", "(SELECT tgname FROM pg_trigger WHERE NOT tgisinternal) g");
     }
 
     [Fact]
-    public async Task Write_after_the_commit_of_the_foreign_keys_fails_every_command()
+    public async Task Change_of_the_schema_while_the_foreign_keys_are_created_is_refused()
     {
         await using var move = await servers.CreateAsync(Tables);
 
-        var finishing = await FinishWithLateWriteAsync(move, "SELECT FROM t", "INSERT INTO t VALUES (2)");
+        var finishing = await FinishWithLateWriteAsync(move, "SELECT FROM t", "CREATE VIEW v AS SELECT 1");
 
-        Assert.Contains("can no longer follow", await finishing.EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
-        await move.Start("--finish").EndsWithAsync(ExitCodes.Failed);
+        Assert.Contains("view public.v is new", await finishing.EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_after_the_address_may_have_been_printed_fails_every_command()
+    {
+        await using var move = await servers.CreateAsync("CREATE TABLE t (id int PRIMARY KEY)");
+        await (await move.FollowAsync()).KillAsync();
+
+        // This is what a command leaves that is killed while it prints. The digest is that of no sequences and no unfollowed tables.
+        var end = StateRecord.Of(StateRecord.Move, "end", new MoveEnd(Convert.ToHexString(SHA256.HashData([])), []));
+        await move.TargetAsync($"INSERT INTO geo_move.state VALUES ('move', 'end', '{end.Value}')");
+        await move.SourceAsync("INSERT INTO t VALUES (2)");
+
+        var said = await move.Start("--finish").EndsWithAsync(ExitCodes.Failed);
+        Assert.Contains("since then the source was written", said, StringComparison.Ordinal);
         await move.Start().EndsWithAsync(ExitCodes.Usage);
         await move.Start("--abort").EndsWithAsync(ExitCodes.Done);
         await move.Start("--finish").EndsWithAsync(ExitCodes.Failed);
+        Assert.Empty(await move.TargetAsync("SELECT FROM t"));
     }
 
-    [Theory]
-    [InlineData(
-        "DO $$BEGIN EXECUTE (SELECT format('ALTER PUBLICATION %s DROP TABLE t', pubname) FROM pg_publication); END$$", "SELECT",
-        "was changed")]
-    [InlineData("SELECT lo_create(0)", "SELECT", "large objects")]
-    [InlineData("DELETE FROM t", "DELETE FROM t", "lacks a row")]
-    public async Task Finish_fails_after_a_change_that_it_cannot_follow(string onSource, string onTarget, string expected)
+    [Fact]
+    public async Task Finish_fails_if_the_target_lacks_a_changed_row()
     {
         await using var move = await servers.CreateAsync(Tables);
         await (await move.FollowAsync()).KillAsync();
 
-        await Task.WhenAll(move.SourceAsync(onSource), move.TargetAsync(onTarget));
+        await Task.WhenAll(move.SourceAsync("DELETE FROM t"), move.TargetAsync("DELETE FROM t"));
 
-        Assert.Contains(expected, await move.Start("--finish").EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
+        Assert.Contains("lacks a row", await move.Start("--finish").EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
     }
 
-    // An open transaction of the target delays the foreign key: a change of its table the statement, and a read the commit.
+    // An open transaction of the target that uses the table delays its foreign key.
     private static async Task<MoveProcess> FinishWithLateWriteAsync(TestMove move, string obstacle, string write)
     {
         await (await move.FollowAsync()).KillAsync();

@@ -25,10 +25,11 @@ internal sealed class MoveProcess(ProcessStartInfo start) : ProductProcess("geo 
     public Task SaysAsync(string text) =>
         UntilAsync($"it says '{text}'", () => Task.FromResult(Output.Contains(text, StringComparison.Ordinal)));
 
-    /// <summary>Waits for the end, which must have an exit code. Returns all that was printed.</summary>
+    /// <summary>Waits for the end, which must have an exit code. Returns all that was printed. A failure names the next step.</summary>
     public async Task<string> EndsWithAsync(int code)
     {
         Assert.True(await EndAsync() == code, $"geo move has not ended with {code}:\n{Output}");
-        return Output;
+        Assert.True(code == ExitCodes.Done || Output.Contains("\nnext: ", StringComparison.Ordinal), $"no next step is named:\n{Output}");
+        return Output.TrimEnd() + "\n";
     }
 }

@@ -23,13 +23,23 @@ public sealed class MoveServers : IDisposable
             Settings = $"-c wal_level=logical -c max_prepared_transactions=1 {settings}",
         });
         server.Stop();
-        File.WriteAllText(Path.Combine(server.Data, "pg_hba.conf"), "host all postgres all trust\nhost all all all scram-sha-256\n");
+        File.WriteAllText(
+            Path.Combine(server.Data, "pg_hba.conf"), "host all,replication postgres all trust\nhost all all all scram-sha-256\n");
         server.Launch();
         return server;
     }
 
+    /// <summary>Returns the folder with the programs of the newest PostgreSQL, or skips the test.</summary>
+    public static string NewPrograms()
+    {
+        var programs = Environment.GetEnvironmentVariable("GEO_NEW_POSTGRES");
+        Assert.SkipWhen(programs is null, "NOT TESTED: GEO_NEW_POSTGRES does not name the folder with the programs of PostgreSQL 18.");
+        return programs;
+    }
+
     /// <summary>Creates a source with some objects. Its target is the silo, unless a demo is given.</summary>
-    internal async Task<TestMove> CreateAsync(string script, DemoHost? demo = null, PostgresServer? postgres = null)
+    internal async Task<TestMove> CreateAsync(
+        string script, DemoHost? demo = null, PostgresServer? postgres = null, string database = "LOCALE 'C.utf8'")
     {
         postgres ??= _postgres ??= StartPostgres();
         if (demo is null && _silo is null)
@@ -43,8 +53,11 @@ public sealed class MoveServers : IDisposable
         var name = $"m{Guid.NewGuid():N}"[..12];
         var move = new TestMove(
             name, postgres.Port, demo?.Url ?? new($"http://127.0.0.1:{_httpPort}"), demo?.SqlAddress.Port ?? _sqlPort,
-            _folder.CreateSubdirectory(name).FullName);
-        await move.CreateSourceAsync(script);
+            _folder.CreateSubdirectory(name).FullName)
+        {
+            PgDump = postgres.PathOf("pg_dump"),
+        };
+        await move.CreateSourceAsync(script, database);
         return move;
     }
 

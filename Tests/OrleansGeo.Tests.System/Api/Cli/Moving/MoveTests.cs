@@ -55,7 +55,7 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
         INSERT INTO log SELECT id FROM customers;
         """;
 
-    private const string Counter = "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT n, 0 FROM generate_series(1, 100) n";
+    public const string Counter = "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT n, 0 FROM generate_series(1, 100) n";
 
     /// <summary>Each text is one transaction.</summary>
     public static ImmutableArray<string> ShopChanges =>
@@ -92,7 +92,10 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
 
         var said = await move.FinishAsync();
 
-        Assert.Contains($"/{move.Name}\n", said, StringComparison.Ordinal);
+        Assert.Matches($"\npostgres://{move.Name}@[^/]*/{move.Name}\n", said);
+        Assert.Matches(
+            "(?s)Compared with the source:\n  the schema.*\n  [0-9]+ rows of 5 tables.*no gap"
+            + ".*\n  6 rows of 2 tables that could not be followed.*\n  3 sequences.*No object of the source has stayed behind.\n$", said);
         Assert.Contains("has taken this move over", await following.EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
         await move.AssertEqualAsync([.. ShopTables, "(SELECT conname, convalidated FROM pg_constraint WHERE contype = 'f') k"]);
         Assert.Empty(await move.TracesAsync());
@@ -106,42 +109,6 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
             """;
         await Task.WhenAll(move.SourceAsync(Use), move.TargetAsync(Use));
         await move.AssertEqualAsync(ShopTables);
-    }
-
-    [Fact]
-    public async Task Check_lists_obstacles_with_cures_and_changes_nothing()
-    {
-        await using var move = await servers.CreateAsync("""
-            CREATE TABLE pages (id int PRIMARY KEY, body text, words tsvector);
-            CREATE INDEX ON pages (body);
-            CREATE TABLE files (id int PRIMARY KEY, body text, tags jsonb);
-            CREATE INDEX by_tags ON files USING gin (tags);
-            CREATE MATERIALIZED VIEW sizes AS SELECT count(*) FROM files;
-            CREATE FUNCTION tell() RETURNS void LANGUAGE plpgsql AS 'BEGIN NOTIFY readers; END';
-            CREATE TABLE events (what text);
-            CREATE TABLE bare ();
-            INSERT INTO files VALUES (1, repeat('a', 5000000) || (SELECT string_agg(md5(n::text), '') FROM generate_series(1, 400) n));
-            SELECT lo_create(0);
-            """);
-        await move.SuperuserAsync($"ALTER DATABASE {move.Name} SET TimeZone = 'Europe/Rome'");
-        var databases = await move.TargetAsync("SHOW DATABASES", "postgres");
-
-        var said = await move.Start("--check").EndsWithAsync(ExitCodes.Failed);
-
-        Assert.Matches(
-            "(?s)prevent the move:\n  table public.files: .*4 MiB.*would not arrive:.*large objects.*rows of public.bare"
-            + ".*table public.pages: .*tsvector.*materialized view public.sizes: .*cure: .*index public.by_tags: "
-            + ".*cannot be followed.*table public.events.*REPLICA IDENTITY FULL"
-            + ".*differently:.*time zone Europe/Rome.*function public.tell\\(\\): a call can fail: NOTIFY", said);
-        Assert.Equal(databases, await move.TargetAsync("SHOW DATABASES", "postgres"));
-        using var geo = new Geo(move.Node.AbsoluteUri);
-        Assert.DoesNotContain("geo_move", await geo.OkAsync("db", "dropped"), StringComparison.Ordinal);
-        Assert.Empty(await move.TracesAsync());
-
-        await move.SourceAsync("UPDATE files SET body = 'a'");
-        Assert.Contains("--partial", await move.Start().EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
-        await move.FinishAsync("--partial", "--localities", $"{move.Name}.localities");
-        await move.AssertEqualAsync("files");
     }
 
     [Fact]
@@ -171,10 +138,10 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
         await using var early = await DatabaseConnection.OpenAsync(new(move.TargetSettings()), TestContext.Current.CancellationToken);
         await using var late = await DatabaseConnection.OpenAsync(new(move.TargetSettings()), TestContext.Current.CancellationToken);
         var command = Guid.NewGuid();
-        var state = await MoveState.ClaimAsync(early, command, isFirst: true, forgetsVerification: false);
+        var state = await MoveState.ClaimAsync(early, command, isFirst: true);
         await early.ExecuteAsync($"{MoveState.Begin}; DELETE FROM t");
 
-        await MoveState.ClaimAsync(late, command, isFirst: false, forgetsVerification: false);
+        await MoveState.ClaimAsync(late, command, isFirst: false);
 
         await Assert.ThrowsAsync<CommandFailedException>(() => state.CommitAsync(early));
         await early.ExecuteAsync("ROLLBACK");
@@ -182,7 +149,7 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
     }
 
     [Fact]
-    public async Task Publication_does_not_outlive_the_key_that_updates_need()
+    public async Task Table_that_loses_its_key_leaves_the_publication_and_returns_with_the_key()
     {
         await using var move = await servers.CreateAsync(Counter);
         var following = await move.FollowAsync();
@@ -190,31 +157,13 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
         await move.SourceAsync("ALTER TABLE t DROP CONSTRAINT t_pkey");
 
         await following.EndsWithAsync(ExitCodes.Failed);
-        await move.SourceAsync("UPDATE t SET n = 1");
-        Assert.Empty(await move.TracesAsync());
-    }
-
-    [Theory]
-    [InlineData("ALTER TABLE t ADD note text; UPDATE t SET note = 'a'", "public.t")]
-    [InlineData("ALTER TABLE t ALTER n TYPE int USING n + 1", "public.t")]
-    [InlineData("CREATE TABLE later (id int PRIMARY KEY)", "public.later")]
-    public async Task Change_of_the_schema_stops_the_move_and_abort_cleans_up(string change, string changed)
-    {
-        await using var move = await servers.CreateAsync(Counter);
-        var following = await move.FollowAsync();
-
-        await move.SourceAsync(change);
-
-        var expected = $"the schema of the source has changed since the move began: {changed}\n";
-        Assert.Contains(expected, await move.Start("--finish").EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
-        await following.EndsWithAsync(ExitCodes.Failed);
-        Assert.Equal(2, (await move.TracesAsync()).Count);
-        await move.Start("--abort").EndsWithAsync(ExitCodes.Done);
-        Assert.Empty(await move.TracesAsync());
+        await move.SourceAsync("UPDATE t SET n = 1; ALTER TABLE t ADD PRIMARY KEY (id)");
+        await move.FinishAsync();
+        await move.AssertEqualAsync("t");
     }
 
     [Fact]
-    public async Task Move_warns_of_its_log_and_stops_when_its_slot_is_gone()
+    public async Task Move_warns_of_its_log_stops_when_its_slot_is_gone_and_continues_with_a_new_one()
     {
         await using var move = await servers.CreateAsync(Counter);
         var following = await move.FollowAsync("--warn-megabytes", "1");
@@ -228,6 +177,11 @@ public sealed class MoveTests(MoveServers servers) : IClassFixture<MoveServers>
 
         await move.Start("--abort", "--jobs", "1").EndsWithAsync(ExitCodes.Done);
         Assert.Contains("no longer has the changes", await following.EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
+        Assert.Empty(await move.TracesAsync());
+
+        await move.SourceAsync("UPDATE t SET n = 2 WHERE id = 1");
+        Assert.Contains("is lost: it was dropped", await move.FinishAsync(), StringComparison.Ordinal);
+        await move.AssertEqualAsync("t");
     }
 
     [Fact]

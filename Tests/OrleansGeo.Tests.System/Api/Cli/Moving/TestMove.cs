@@ -16,9 +16,20 @@ internal sealed class TestMove(string name, int sourcePort, Uri node, int target
 
     public string Folder => folder;
 
-    public string SourceUrl => $"postgres://{name}:{Uri.EscapeDataString(Password)}@127.0.0.1:{sourcePort}/{name}";
+    /// <summary>The pg_dump of the source's version.</summary>
+    public required string PgDump { get; init; }
 
-    private string Superuser => $"Host=127.0.0.1;Port={sourcePort};Username=postgres;Pooling=false;Timezone=UTC;Command Timeout=0";
+    /// <summary>The port of the source's primary.</summary>
+    public int SourcePort { get; set; } = sourcePort;
+
+    public string SourceUrl { get; set; } = $"postgres://{name}:{Uri.EscapeDataString(Password)}@127.0.0.1:{sourcePort}/{name}";
+
+    public string TargetUrl => $"postgres://app@127.0.0.1:{targetPort}/{name}";
+
+    /// <summary>All that the commands have printed.</summary>
+    public string Output => string.Concat(_commands.Select(static command => command.Output));
+
+    private string Superuser => $"Host=127.0.0.1;Port={SourcePort};Username=postgres;Pooling=false;Timezone=UTC;Command Timeout=0";
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -40,10 +51,10 @@ internal sealed class TestMove(string name, int sourcePort, Uri node, int target
         return rows;
     }
 
-    public async Task CreateSourceAsync(string script)
+    public async Task CreateSourceAsync(string script, string database)
     {
         await RunAsync(Superuser, $"CREATE ROLE {name} LOGIN REPLICATION PASSWORD '{Password}'");
-        await RunAsync(Superuser, $"CREATE DATABASE {name} OWNER {name} TEMPLATE template0 LOCALE 'C.utf8'");
+        await RunAsync(Superuser, $"CREATE DATABASE {name} OWNER {name} TEMPLATE template0 {database}");
         await SourceAsync(script);
     }
 
@@ -73,7 +84,7 @@ internal sealed class TestMove(string name, int sourcePort, Uri node, int target
     /// <summary>Starts the command.</summary>
     public MoveProcess Start(params string[] options)
     {
-        string[] target = ["--url", node.AbsoluteUri, "--sql-address", $"127.0.0.1:{targetPort}"];
+        string[] target = ["--url", node.AbsoluteUri, "--sql-address", $"127.0.0.1:{targetPort}", "--pg-dump", PgDump];
         _commands.Add(MoveProcess.Start(folder, [SourceUrl, name, .. target, .. options]));
         return _commands[^1];
     }
@@ -89,6 +100,13 @@ internal sealed class TestMove(string name, int sourcePort, Uri node, int target
     /// <summary>Finishes the move, and returns what the command has printed.</summary>
     public Task<string> FinishAsync(params string[] options) => Start(["--finish", .. options]).EndsWithAsync(ExitCodes.Done);
 
+    /// <summary>Waits until a query has the same rows on the target as it has now on the source.</summary>
+    public async Task UntilEqualAsync(MoveProcess command, string query)
+    {
+        var expected = await SourceAsync(query);
+        await command.UntilAsync($"the target has the rows of {query}", async () => (await TargetAsync(query)).SequenceEqual(expected));
+    }
+
     /// <summary>Asserts that both sides have the same rows for some tables or subqueries. It uses no code of the command.</summary>
     public async Task AssertEqualAsync(params string[] tables)
     {
@@ -102,7 +120,7 @@ internal sealed class TestMove(string name, int sourcePort, Uri node, int target
     /// <summary>Ends the commands and removes their slot. No command may have printed or stored the password.</summary>
     public async ValueTask DisposeAsync()
     {
-        var texts = _commands.Select(static command => command.Output).Concat(Directory.GetFiles(folder).Select(File.ReadAllText)).ToList();
+        var texts = Directory.GetFiles(folder).Select(File.ReadAllText).Append(Output).ToList();
         _commands.ForEach(static command => command.Dispose());
         await Eventually.GetAsync("the slots are removed", () => SuperuserAsync("""
             SELECT CASE WHEN NOT active THEN pg_drop_replication_slot(slot_name) END FROM pg_replication_slots

@@ -1,0 +1,65 @@
+using System.Globalization;
+using Npgsql;
+
+namespace OrleansGeo.Cli.Moving.Source;
+
+/// <summary>One way to connect to one host of a <see cref="SourceAddress"/>. Npgsql and pg_dump both use it, without a fallback.</summary>
+internal sealed record SourceRoute(SourceAddress Address, string Host, int Port, SslMode Mode)
+{
+    private const int TimeoutSecondsMax = 1_024;
+
+    /// <summary>The file of the trusted authorities; null if the mode verifies nothing, or trusts those of the system.</summary>
+    public string? Authorities { get; init; }
+
+    /// <summary>The file of the client's certificate, or null.</summary>
+    public string? Certificate { get; init; }
+
+    /// <summary>The file of its key, or null.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The environment with which libpq takes this route. Unlike arguments, it is hidden from other users.</summary>
+    public IEnumerable<(string Name, string Value)> Variables =>
+    [
+        .. Address.Variables,
+        ("PGHOST", Host),
+        ("PGPORT", Port.ToString(CultureInfo.InvariantCulture)),
+        ("PGTARGETSESSIONATTRS", "any"),
+        ("PGGSSENCMODE", "disable"),
+        ("PGSSLMODE", Mode switch
+        {
+            SslMode.Disable => "disable",
+            SslMode.Require => "require",
+            SslMode.VerifyCA => "verify-ca",
+            _ => "verify-full",
+        }),
+    ];
+
+    /// <summary>Returns the settings of a connection that has the source's own defaults.</summary>
+    public NpgsqlConnectionStringBuilder ToSettings()
+    {
+        var settings = DatabaseConnection.NewSettings();
+        (settings.Host, settings.Port, settings.Database) = (Host, Port, Address["dbname"]);
+        (settings.Username, settings.Password, settings.Passfile) = (Address["user"], Address["password"], Address["passfile"]);
+        (settings.SslMode, settings.RootCertificate, settings.SslCertificate, settings.SslKey) = (Mode, Authorities, Certificate, Key);
+        settings.SslNegotiation = Address["sslnegotiation"] == "direct" && Mode != SslMode.Disable
+            ? SslNegotiation.Direct
+            : SslNegotiation.Postgres;
+        settings.ChannelBinding = Enum.Parse<ChannelBinding>(Address["channel_binding"] ?? "prefer", ignoreCase: true);
+        settings.Options = Address["options"] ?? "";
+        if (Address["connect_timeout"] is { } seconds)
+        {
+            settings.Timeout = Math.Min(int.Parse(seconds, CultureInfo.InvariantCulture), TimeoutSecondsMax);
+        }
+
+        try
+        {
+            settings.RequireAuth = Address["require_auth"]?.Replace("scram-sha-256", "ScramSHA256", StringComparison.Ordinal);
+        }
+        catch (ArgumentException)
+        {
+            throw CommandFailedException.Usage("require_auth must be a list of password, md5, gss, sspi, scram-sha-256 and none");
+        }
+
+        return settings;
+    }
+}
