@@ -9,6 +9,9 @@ internal static class SqlFacts
     /// <summary>The number of the character of the text that caused the error, from 1. As in PostgreSQL, it counts code points.</summary>
     public const string Position = "position";
 
+    /// <summary>The number of the statement that failed while it ran, from 1. Only in a request with several statements.</summary>
+    public const string Statement = "statement";
+
     /// <summary>The table whose constraint is violated.</summary>
     public const string Table = "table";
 

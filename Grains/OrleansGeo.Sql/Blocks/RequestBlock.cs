@@ -223,7 +223,8 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
                 : await RunAsync(scope, open, part);
             if (result is null)
             {
-                return await FailAsync(scope, block, SqlErrors.InPart(error!, request.Whole.Sql.Text, request.Part.Offset));
+                error = request.Numbered(error, part.Statements[0]) ?? error!;
+                return await FailAsync(scope, block, SqlErrors.InPart(error, request.Whole.Sql.Text, request.Part.Offset));
             }
 
             results.Add(result);

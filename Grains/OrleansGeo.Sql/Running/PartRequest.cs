@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -61,6 +62,16 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
 
     /// <inheritdoc cref="SqlErrors.OfFailure"/>
     public GeoError? ErrorOf(Exception failure) => SqlErrors.OfFailure(failure, Whole.Sql.Text, Part.Offset);
+
+    /// <summary>
+    /// Returns an error with the number of the statement that has caused it. Returns null if the error needs no number: a connection
+    /// answers each statement in turn, and a conflict belongs to the whole transaction.
+    /// </summary>
+    public GeoError? Numbered(GeoError? error, SqlStatement statement) =>
+        error is { Code: SqlErrors.Code, Kind: not GeoErrorKind.Conflict } && Whole.Sql.Connection is null
+        && Part is { Inner: null, Statements.Length: > 1 }
+            ? SqlErrors.InStatement(error, Part.Statements.TakeWhile(one => !ReferenceEquals(one, statement)).Count())
+            : null;
 
     /// <summary>Returns null if the statements may truncate their tables, change their sequences, and lock their rows.</summary>
     public GeoError? RefusalOf(PartPlan plan) => RefusalOfTruncation(plan)

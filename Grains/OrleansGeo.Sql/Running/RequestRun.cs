@@ -180,7 +180,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             }
             catch (Exception failure) when (ResultBytes <= ResultBytesMax && _routines?.WithMessages(failure) is { } told)
             {
-                throw new StoreFailedException(told);
+                throw new StoreFailedException(Numbered(told, i) ?? told);
+            }
+            catch (Exception failure) when (Numbered(run.Request.ErrorOf(failure), i) is { } numbered)
+            {
+                throw new StoreFailedException(numbered);
             }
             finally
             {
@@ -190,6 +194,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
+
+    private GeoError? Numbered(GeoError? error, int query) =>
+        run.Request.Part.Queries.ElementAtOrDefault(query) is { } statement ? run.Request.Numbered(error, statement) : null;
 
     private Task<QueryCalls> BeginCallsAsync(PreparedQuery query) => _thread.OnGatewayAsync(async () =>
     {

@@ -74,6 +74,15 @@ internal static class SqlErrors
     /// <summary>Does the reverse of <see cref="InText"/>.</summary>
     public static GeoError InPart(GeoError error, string text, int start) => Moved(error, -CodePoints(text.AsSpan(..start)));
 
+    /// <summary>Lets the number of the statement in an error of a part count from the beginning of the whole text.</summary>
+    public static GeoError AmongParts(GeoError error, ScriptPart part) =>
+        error.Facts?.GetValueOrDefault(SqlFacts.Statement) is { } number
+            ? With(error, SqlFacts.Statement, part.First + int.Parse(number, CultureInfo.InvariantCulture))
+            : error.Code == Code && part.Statements.Length == 1 ? With(error, SqlFacts.Statement, part.First + 1) : error;
+
+    /// <summary>Adds which statement of a part has caused an error, from 0.</summary>
+    public static GeoError InStatement(GeoError error, int index) => With(error, SqlFacts.Statement, index + 1);
+
     /// <summary>Adds that earlier statements have taken effect. Then no error may say that the request was not executed.</summary>
     public static GeoError After(int completed, GeoError error)
     {
