@@ -94,7 +94,14 @@ public sealed record OperationInfo(
     /// <summary>The moment as of which a backup or copy reads the rows; null for other operations.</summary>
     [Since(2)]
     internal HlcTimestamp? AsOf { get => field ?? ReleasedTexts.MomentOf(What); init; }
+
+    /// <summary>The backup that a verification reads; null for other operations. Only in the list of a node in this process.</summary>
+    [NotEncoded]
+    internal VerifiedBackup? Verified { get; init; }
 }
+
+/// <summary>A backup. Its moment, in seconds since 1970, tells it from a deleted one with the same name.</summary>
+internal sealed record VerifiedBackup(BackupRef Backup, long AtSeconds);
 
 /// <summary>A long-running operation on a secondary index. Closed.</summary>
 [Encoded]

@@ -5,6 +5,9 @@ namespace OrleansGeo.Schema.Backups;
 /// <summary>The state of a verification: the location and folder of the backup, and the progress in each part.</summary>
 internal sealed record VerifyState(string Location, string Folder, ImmutableArray<VerifiedPart> Parts);
 
+/// <summary>The members of <see cref="VerifyState"/> that name the backup. They are read without its parts, which can be many.</summary>
+internal sealed record VerifiedFolder(string Location, string Folder);
+
 /// <summary>A part, and how much of it was read.</summary>
 internal sealed record VerifiedPart(BackupPart Part, PartProgress Progress);
 
@@ -23,6 +26,12 @@ internal sealed class BackupVerification(TaskSender tasks) : IOperationJob
         var state = new VerifyState(location, manifest.Backup.Folder, parts);
         return new(Name, $"verify the backup {location}/{manifest.Backup.Name}", BackupJson.Encode(state)) { Ranges = parts.Length };
     }
+
+    /// <summary>Returns the backup that an operation verifies; null for other operations.</summary>
+    public static VerifiedBackup? BackupOf(OperationRecord operation) =>
+        operation.Job?.Kind == Name && BackupSteps.StateOf<VerifiedFolder>(operation) is var (location, folder)
+            ? new(new(location, BackupNames.NameIn(folder)), BackupNames.MomentOf(folder).WallMillis / 1000)
+            : null;
 
     public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
     {

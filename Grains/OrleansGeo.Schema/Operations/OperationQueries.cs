@@ -3,9 +3,11 @@ namespace OrleansGeo.Schema.Operations;
 /// <summary>Lists operations for users, and pauses, resumes and cancels them.</summary>
 internal sealed class OperationQueries(GatewayServices core, CatalogCommit commit, PlacementChanges changes, OperationProgress progress)
 {
-    public Listing<OperationInfo> List() => new([
+    /// <summary>Lists the operations. The function returns the backup that an operation verifies, which only its job can read.</summary>
+    public Listing<OperationInfo> List(Func<OperationRecord, VerifiedBackup?> verifiedBy) => new([
         .. core.View.Operations.Values.OrderByDescending(operation => operation.Begun)
-            .ThenBy(operation => operation.Id, StringComparer.Ordinal).Select(progress.Describe),
+            .ThenBy(operation => operation.Id, StringComparer.Ordinal)
+            .Select(operation => progress.Describe(operation) with { Verified = verifiedBy(operation) }),
     ]);
 
     public async Task<GeoResult<OperationInfo>> GetAsync(RequestState scope, string id)

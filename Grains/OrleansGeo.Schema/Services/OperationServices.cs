@@ -62,7 +62,7 @@ internal sealed class OperationServices
         AddValidations(new(core, reader, commit, fences), handlers);
         handlers.Add("delete-rows", (RequestState scope, DeleteRows request) =>
             _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows)));
-        handlers.AddListing("list-operations", core, (ListOperations _) => _operations.List());
+        handlers.AddListing("list-operations", core, (ListOperations _) => _operations.List(BackupVerification.BackupOf));
         handlers.Add("get-operation", (RequestState scope, GetOperation request) => _operations.GetAsync(scope, request.Id));
         handlers.Add("steer-operation", (RequestState scope, SteerOperation request) =>
             _operations.SteerAsync(scope, request.Id, request.Command));

@@ -16,6 +16,7 @@ namespace OrleansGeo.Schema.Backups;
 [JsonSerializable(typeof(RestoreSpec))]
 [JsonSerializable(typeof(BackupState))]
 [JsonSerializable(typeof(VerifyState))]
+[JsonSerializable(typeof(VerifiedFolder))]
 [JsonSerializable(typeof(DeleteState))]
 [JsonSerializable(typeof(RestoreState))]
 [JsonSerializable(typeof(ScheduleRecord))]
