@@ -8,7 +8,7 @@ public interface IDemo
     /// <summary>The faults that are in effect.</summary>
     Faults Faults { get; }
 
-    /// <summary>Returns the requests of the last minute. The load runs while this is called repeatedly.</summary>
+    /// <summary>Returns the requests of the last minute. The load runs while this is called repeatedly, and during faults.</summary>
     PulseState ReadPulse();
 }
 
@@ -65,8 +65,8 @@ public sealed record PulseOutage(PulseKind Kind, string Caller, string Home, Tim
 /// <summary>The requests of the last minute, the outages since the last fault, and whether any acknowledged write is missing.</summary>
 /// <param name="Now">The current time of the clock that measured the requests.</param>
 /// <param name="Requests">The requests, oldest first.</param>
-/// <param name="Outages">The outages, one for each kind, caller and home.</param>
-/// <param name="Acknowledged">The number of writes that were acknowledged since the load started.</param>
+/// <param name="Outages">The outages, one for each kind, caller and home; empty if the load did not run when the fault began.</param>
+/// <param name="Acknowledged">The number of writes that were acknowledged since the load first started.</param>
 /// <param name="Missing">How many of them the rows lack.</param>
 public sealed record PulseState(
     DateTimeOffset Now, ImmutableArray<PulseRequest> Requests, ImmutableArray<PulseOutage> Outages, long Acknowledged, long Missing);

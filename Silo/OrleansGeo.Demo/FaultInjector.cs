@@ -54,6 +54,11 @@ internal sealed class FaultInjector(DemoCluster cluster)
         if (fault is not Fault.Restart)
         {
             var isFirst = !Current.Any;
+            if (isFirst)
+            {
+                cluster.Console.BeginFault();
+            }
+
             lock (_lock)
             {
                 (_since, _healed) = (isFirst ? now : _since, null);

@@ -91,6 +91,9 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
     /// <inheritdoc />
     public PulseState ReadPulse() => _pulse.Read();
 
+    /// <inheritdoc cref="Pulse.BeginFault" />
+    public void BeginFault() => _pulse.BeginFault();
+
     /// <inheritdoc />
     public void Dispose()
     {

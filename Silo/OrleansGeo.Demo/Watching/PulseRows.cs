@@ -15,6 +15,9 @@ internal sealed class PulseRows(DemoCluster cluster)
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<string, long> _expected = new(StringComparer.Ordinal);
+
+    // The key of each write whose outcome is unknown. The write is retried under this key.
+    private readonly ConcurrentDictionary<PulseStream, string> _unsettled = new();
     private long _acknowledged;
 
     /// <summary>The number of acknowledged increments.</summary>
@@ -24,15 +27,12 @@ internal sealed class PulseRows(DemoCluster cluster)
     public long Missing { get; private set; }
 
     /// <summary>Creates the table and the rows unless they exist. Retries until the example database exists.</summary>
-    public static async Task<PulseRows> CreateAsync(DemoCluster cluster, CancellationToken stop)
+    public async Task CreateAsync(CancellationToken stop)
     {
-        var rows = new PulseRows(cluster);
-        while (!await rows.TryCreateAsync(stop))
+        while (!await TryCreateAsync(stop))
         {
             await Task.Delay(s_retryDelay, stop);
         }
-
-        return rows;
     }
 
     /// <summary>Sends the next request of a stream through a node of its region.</summary>
@@ -46,12 +46,12 @@ internal sealed class PulseRows(DemoCluster cluster)
         ImmutableArray<Datum> key = [Datum.FromString(stream.Home)];
         if (stream.Kind == PulseKind.Write)
         {
-            stream.Repeats ??= Guid.NewGuid().ToString();
+            var idempotencyKey = _unsettled.GetOrAdd(stream, static _ => Guid.NewGuid().ToString());
             var write = new RowWrite(WriteKind.Increment, key, [new(Column, Datum.FromInt64(1))], Precondition.None);
-            var written = await store.WriteRowAsync(s_table, write, s_options with { IdempotencyKey = stream.Repeats }, stop);
+            var written = await store.WriteRowAsync(s_table, write, s_options with { IdempotencyKey = idempotencyKey }, stop);
             if (written.IsOk)
             {
-                stream.Repeats = null;
+                _unsettled.TryRemove(stream, out _);
                 _expected.AddOrUpdate(stream.Home, 1, static (_, count) => count + 1);
                 Interlocked.Increment(ref _acknowledged);
             }
@@ -106,7 +106,11 @@ internal sealed class PulseRows(DemoCluster cluster)
                 return false;
             }
 
-            _expected[home] = read.Value.Row[Column].AsInt64();
+            // A row from an earlier run of the load must still have the increments of that run.
+            if (inserted.IsOk || !_expected.ContainsKey(home))
+            {
+                _expected[home] = read.Value.Row[Column].AsInt64();
+            }
         }
 
         return true;
