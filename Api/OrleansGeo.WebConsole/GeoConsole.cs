@@ -1,15 +1,14 @@
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Components;
-using Microsoft.AspNetCore.Components.Web;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Tokens;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Api.Watching;
+using OrleansGeo.WebConsole.Backups;
+using OrleansGeo.WebConsole.Objects;
 using OrleansGeo.WebConsole.Pages;
 
 namespace OrleansGeo.WebConsole;
@@ -24,11 +23,34 @@ public static class GeoConsole
     private const int LiveMs = 700;
     private const int ReportsMs = 2_500;
     private const int SlowMs = 5_000;
-    private const string Html = "text/html; charset=utf-8";
 
     // Pages load nothing from elsewhere, and no other page may frame them. Drawings have style attributes.
     private const string Policy =
         "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; base-uri 'none'; frame-ancestors 'none'";
+
+    private static readonly PageRoute[] s_pages =
+    [
+        new("map", typeof(MapPage), LiveMs, EndpointRight.Observe),
+        new("survival", typeof(SurvivalPage), LiveMs, EndpointRight.Observe),
+        new("operations", typeof(OperationsPage), LiveMs, EndpointRight.Observe),
+        new("ranges", typeof(RangesPage), LiveMs, EndpointRight.Observe),
+        new("metrics", typeof(MetricsPage), LiveMs, EndpointRight.Observe),
+        new("nodes", typeof(NodesPage), ReportsMs, EndpointRight.Observe),
+        new("sessions", typeof(SessionsPage), ReportsMs, EndpointRight.AnyKey),
+        new("backups", typeof(BackupsPage), SlowMs, EndpointRight.ReadAll),
+        new("backups/{location}", typeof(BackupsPage), ReportsMs, EndpointRight.ReadAll) { VersionOf = BackupOperations.VersionOf },
+        new("patterns", typeof(PatternsPage), 0, EndpointRight.AnyKey),
+        new("statements", typeof(StatementsPage), SlowMs, EndpointRight.AnyKey),
+        new("tables", typeof(TablesPage), SlowMs, EndpointRight.AnyKey),
+        new("tables/{db}/{table?}", typeof(TablesPage), SlowMs, EndpointRight.Read),
+
+        // These pages do not refresh themselves, because their viewer may be typing.
+        new("sql", typeof(SqlPage), 0, EndpointRight.AnyKey),
+        new("tables/{db}/{table}/{tab}", typeof(TablesPage), 0, EndpointRight.Read),
+
+        // Its query counts among the statements of the database.
+        new("objects/{db}", typeof(ObjectsPage), 0, EndpointRight.Read) { Section = "tables" },
+    ];
 
     /// <summary>Registers the services of the console. The host must also call <c>AddGeoApi</c>.</summary>
     public static IServiceCollection AddGeoConsole(this IServiceCollection services)
@@ -55,35 +77,18 @@ public static class GeoConsole
         }
 
         ApiReference.Map(group);
-        MapPage<MapPage>(group, "map", LiveMs, EndpointRight.Observe);
-        MapPage<SurvivalPage>(group, "survival", LiveMs, EndpointRight.Observe);
-        MapPage<OperationsPage>(group, "operations", LiveMs, EndpointRight.Observe);
-        MapPage<RangesPage>(group, "ranges", LiveMs, EndpointRight.Observe);
-        MapPage<MetricsPage>(group, "metrics", LiveMs, EndpointRight.Observe);
-        MapPage<NodesPage>(group, "nodes", ReportsMs, EndpointRight.Observe);
-        MapPage<SessionsPage>(group, "sessions", ReportsMs, EndpointRight.AnyKey);
-        MapPage<BackupsPage>(group, "backups", SlowMs, EndpointRight.ReadAll);
-
-        // Listing a location reads a file of each backup, so it is not repeated.
-        MapPage<BackupsPage>(group, "backups/{location}", 0, EndpointRight.ReadAll);
-        if (endpoints.ServiceProvider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IDemo)))
+        var isDemo = endpoints.ServiceProvider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IDemo));
+        foreach (var route in s_pages.Where(route => isDemo || route.Content != typeof(PatternsPage)))
         {
-            MapPage<PatternsPage>(group, "patterns", 0, EndpointRight.AnyKey);
+            group.MapGet($"/console/{route.Pattern}", (HttpContext http, ClusterWatch watch) => RenderAsync(route, http, watch))
+                .Needs(route.Right);
         }
 
-        MapPage<StatementsPage>(group, "statements", SlowMs, EndpointRight.AnyKey);
-        MapPage<TablesPage>(group, "tables", SlowMs, EndpointRight.AnyKey);
-        MapPage<TablesPage>(group, "tables/{db}/{table?}", SlowMs, EndpointRight.Read);
-
-        // These pages do not refresh themselves, because their viewer may be typing.
-        MapPage<SqlPage>(group, "sql", 0, EndpointRight.AnyKey);
-        MapPage<TablesPage>(group, "tables/{db}/{table}/{tab}", 0, EndpointRight.Read);
+        group.MapGet("/console/operations/{id}", StartedOperations.RenderAsync).Needs(EndpointRight.AnyKey);
+        group.MapGet("/console/places/tables", Places.ListTablesAsync).Needs(EndpointRight.AnyKey);
+        group.MapGet("/console/places/objects", Places.ListObjectsAsync).Needs(EndpointRight.AnyKey);
         return group;
     }
-
-    private static void MapPage<T>(RouteGroupBuilder group, string path, int refreshMs, EndpointRight right)
-        where T : IComponent =>
-        group.MapGet($"/console/{path}", (HttpContext http, ClusterWatch watch) => RenderAsync<T>(http, watch, refreshMs)).Needs(right);
 
     private static async Task<IResult> ShellAsync(HttpContext http)
     {
@@ -104,11 +109,10 @@ public static class GeoConsole
                 ["data-scope"] = signIn.Scope,
             },
         };
-        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, parameters), Html);
+        return Results.Text("<!doctype html>" + await Rendering.HtmlAsync<Shell>(http, parameters), Rendering.Html);
     }
 
-    private static async Task<IResult> RenderAsync<T>(HttpContext http, ClusterWatch watch, int refreshMs)
-        where T : IComponent
+    private static async Task<IResult> RenderAsync(PageRoute route, HttpContext http, ClusterWatch watch)
     {
         var (state, error) = await watch.GetAsync(http.RequestAborted);
         if (state is null)
@@ -116,48 +120,43 @@ public static class GeoConsole
             return new GeoProblem(error!);
         }
 
+        var version = error is null ? route.VersionOf?.Invoke(state) : null;
+        if (version is not null && http.Request.Headers.IfNoneMatch == version)
+        {
+            return Results.StatusCode(StatusCodes.Status304NotModified);
+        }
+
         var page = new PageContext(
             state with { Operations = [.. state.Operations.Select(operation => OperationEndpoints.Visible(http, operation))] },
             watch.Events,
             http.RequestServices.GetRequiredService<ClusterSource>(),
             http.RequestServices.GetService<IDemo>(),
-            PathOf(http),
+            PathOf(route, http.Request.RouteValues),
             http.Request.Query.ToDictionary(static pair => pair.Key, static pair => pair.Value.ToString(), StringComparer.Ordinal),
             http.RequestAborted)
         {
             MayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null,
+            MayAdministrate = ApiKeyAuthentication.Refusal(http, EndpointRight.AdminAll, null) is null,
         };
-        var parameters = new Dictionary<string, object?>
+        return await Rendering.AnswerAsync<Frame>(http, new()
         {
             [nameof(Frame.Page)] = page,
-            [nameof(Frame.Content)] = typeof(T),
+            [nameof(Frame.Content)] = route.Content,
+            [nameof(Frame.Section)] = route.Section,
+            [nameof(Frame.Version)] = version,
             [nameof(Frame.Error)] = error,
-            [nameof(Frame.RefreshMs)] = refreshMs,
+            [nameof(Frame.RefreshMs)] = route.RefreshMs,
             [nameof(Frame.Parameters)] = ParametersOf(http.Request.RouteValues),
-        };
-        http.Response.Headers.CacheControl = "no-store";
-        return Results.Text(await HtmlAsync<Frame>(http, parameters), Html);
+        });
     }
 
     // The path of the request is partly decoded.
-    private static string PathOf(HttpContext http) => http.Request.RouteValues is var values && values.ContainsKey("db")
-        ? string.Join('/', new[] { "tables", values["db"], values["table"], values["tab"] }.OfType<string>().Select(Uri.EscapeDataString))
-        : http.Request.Path.Value!["/console/".Length..];
+    private static string PathOf(PageRoute route, RouteValueDictionary values) => string.Join(
+        '/',
+        route.Pattern.Split('/').Select(segment => segment is ['{', .. var name, '}'] ? values[name.TrimEnd('?')] as string : segment)
+            .OfType<string>().Select(Uri.EscapeDataString));
 
-    // Only the routes of tables have values that their page takes as parameters.
-    private static Dictionary<string, object?> ParametersOf(RouteValueDictionary values) => !values.ContainsKey("db") ? [] : new()
-    {
-        [nameof(TablesPage.Database)] = values["db"],
-        [nameof(TablesPage.Table)] = values["table"],
-        [nameof(TablesPage.Tab)] = values["tab"],
-    };
-
-    private static async Task<string> HtmlAsync<T>(HttpContext http, Dictionary<string, object?> parameters)
-        where T : IComponent
-    {
-        var services = http.RequestServices;
-        await using var renderer = new HtmlRenderer(services, services.GetRequiredService<ILoggerFactory>());
-        return await renderer.Dispatcher.InvokeAsync(async () =>
-            (await renderer.RenderComponentAsync<T>(ParameterView.FromDictionary(parameters))).ToHtmlString());
-    }
+    // Components match the names of their parameters in any case. The check of rights needs the name db.
+    private static Dictionary<string, object?> ParametersOf(RouteValueDictionary values) =>
+        values.ToDictionary(static pair => pair.Key == "db" ? "Database" : pair.Key, static pair => pair.Value);
 }

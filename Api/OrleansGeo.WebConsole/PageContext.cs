@@ -1,5 +1,6 @@
 using System.Text.Json;
 using OrleansGeo.Api.Watching;
+using OrleansGeo.WebConsole.Objects;
 
 namespace OrleansGeo.WebConsole;
 
@@ -15,9 +16,13 @@ public sealed record PageContext(
 
     private readonly Lazy<ImmutableArray<Point>> _places = new(() => RegionPlaces.Find(State.Regions, State.RttMs));
     private readonly Lazy<PulseState?> _pulse = new(() => Demo?.ReadPulse());
+    private Task<ReadableDatabases>? _databases;
 
     /// <summary>Returns whether the viewer's API key may read a database.</summary>
     internal Func<string, bool> MayRead { get; init; } = static _ => false;
+
+    /// <summary>Whether the viewer's API key may operate the cluster.</summary>
+    internal bool MayAdministrate { get; init; }
 
     /// <summary>The places of the regions on maps, in their order.</summary>
     public ImmutableArray<Point> Places => _places.Value;
@@ -53,6 +58,10 @@ public sealed record PageContext(
         var query = string.Join('&', all.Select(static pair => $"{Uri.EscapeDataString(pair.Key)}={Uri.EscapeDataString(pair.Value)}"));
         return query.Length == 0 ? $"#/{Path}" : $"#/{Path}?{query}";
     }
+
+    /// <summary>Returns the databases that the viewer may read. They are read once for all parts of the page.</summary>
+    internal Task<ReadableDatabases> ReadDatabasesAsync() =>
+        _databases ??= ReadableDatabases.ReadAsync(Source.Store, MayRead, Cancellation);
 
     /// <summary>Returns whether a region is cut off from the others by a fault of the demo.</summary>
     public bool IsCutOff(string region) => Faults.CutOff.Contains(region, StringComparer.Ordinal);

@@ -64,6 +64,10 @@ public sealed class ConsolePageTests
             Assert.DoesNotContain(">_restoring", list, StringComparison.Ordinal);
         }
 
+        var places = (await api.SendAsync("GET", "/console/places/tables")).Is(200).Json.GetProperty("places").EnumerateArray();
+        Assert.Contains("geo.city", places.Select(static place => place.GetProperty("name").GetString()));
+        Assert.DoesNotContain(places, static place => place.GetRawText().Contains("_restoring", StringComparison.Ordinal));
+
         var page = (await api.SendAsync("GET", $"/console/tables/geo/{spec.Name}")).Is(200).Text;
         Assert.Contains("A restore or copy is filling this table", page, StringComparison.Ordinal);
         Assert.DoesNotContain("Add an index", page, StringComparison.Ordinal);

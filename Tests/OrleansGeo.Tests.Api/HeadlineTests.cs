@@ -41,6 +41,7 @@ public sealed class HeadlineTests
         {
             Assert.Equal(!works, page.Contains("<b>geo.city</b>", StringComparison.Ordinal));
             Assert.Equal(!works, page.Contains("Bring these nodes back", StringComparison.Ordinal));
+            Assert.Equal(silent is "12" or "123", page.Contains(" db rebuild geo<", StringComparison.Ordinal));
             Assert.DoesNotContain("elect", page.Split("<p>")[1].Split("</p>")[0], StringComparison.Ordinal);
         }
 

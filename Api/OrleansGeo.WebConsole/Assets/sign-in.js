@@ -1,9 +1,18 @@
-// Gets a token from the identity provider, by an authorization code with PKCE (RFC 7636). Nodes see only the token.
+// Takes an API key, or gets a token from the identity provider by an authorization code with PKCE (RFC 7636). Nodes see only the token.
 'use strict';
 const provider = $('#provider');
 const returnAddress = location.origin + location.pathname;
-const base64Url = bytes => btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-const randomText = () => base64Url(crypto.getRandomValues(new Uint8Array(32)));
+
+// The lists that a tab keeps can have values of rows, so they end with its key.
+function signIn(key) {
+  for (const name of ['requests', 'sql-history']) sessionStorage.removeItem(name);
+  sessionStorage.setItem('key', key);
+  page.dispatchEvent(new Event('signed-in'));
+  load();
+}
+
+$('#sign-in').addEventListener('submit', ({ target: form }) => { signIn(form.elements.key.value.trim()); form.reset(); });
+$('#sign-out').addEventListener('click', () => { sessionStorage.clear(); location.reload(); });
 
 async function beginSignIn() {
   if (!isSecureContext) throw new Error('the console must be opened with https');

@@ -2,14 +2,32 @@
 'use strict';
 const SQL_HISTORY_MAX = 50, SQL_HISTORY_CHARS_MAX = 20000;
 
-// The text lasts while other pages are open.
-let sqlDraft = '';
+// The text of each database. It lasts while other pages are open, and reaches another database only if the user chooses that one for it.
+const sqlDrafts = new Map();
+
+// The box that is shown, and the database whose text it has.
+let sqlShown = {};
 
 // The statement of a link that is opening this page.
 let linkedSql = null;
 
 const sqlBox = () => $('#sql textarea');
 const sqlDatabase = () => $('#sql select').value;
+const keepDraft = () => sqlDrafts.set(sqlDatabase(), sqlBox().value);
+
+// The text that was typed while no database existed belongs to the first one.
+function showDraft() {
+  const box = sqlBox(), database = sqlDatabase();
+  if (box === sqlShown.box && sqlShown.database === $('#sql').dataset.noDatabase && box.value) keepDraft();
+  if (box !== sqlShown.box || database !== sqlShown.database) box.value = sqlDrafts.get(database) ?? '';
+  sqlShown = { box, database };
+}
+
+function chooseSqlDatabase() {
+  if (sqlBox().value) keepDraft();
+  showDraft();
+  navigate(`#/sql?db=${encodeURIComponent(sqlDatabase())}`);
+}
 
 // --- statements ---------------------------------------------------------------------------------------------------------
 
@@ -61,7 +79,7 @@ function typeSql(text, from, to) {
   box.focus();
   box.setSelectionRange(from, to);
   if (!document.execCommand('insertText', false, text)) box.setRangeText(text, from, to, 'end');
-  sqlDraft = box.value;
+  keepDraft();
 }
 
 // After other statements it is selected, so that Run sends it alone.
@@ -119,7 +137,8 @@ function listHistory() {
   place.replaceChildren(
     make('div', { className: 'head' }, make('h2', {}, 'History'),
       make('button', { className: 'btn small quiet', hidden: !all.length, onclick: () => keepHistory([]) }, 'Clear')),
-    entries.length ? make('ol', {}, ...entries.map(item)) : make('p', { className: 'soft' }, 'What you run is listed here, and stays in this tab.'));
+    entries.length ? make('ol', {}, ...entries.map(item))
+      : make('p', { className: 'soft' }, 'What you run is listed here, and stays in this tab.'));
 }
 
 document.addEventListener('click', ({ target }) => {
@@ -130,8 +149,8 @@ document.addEventListener('click', ({ target }) => {
 });
 
 document.addEventListener('input', ({ target }) => {
-  if (target.matches('#sql textarea')) sqlDraft = target.value;
-  if (target.matches('#sql select')) location.hash = `#/sql?db=${encodeURIComponent(target.value)}`;
+  if (target.matches('#sql textarea')) keepDraft();
+  if (target.matches('#sql select')) chooseSqlDatabase();
   if (target.matches('#sql-filter')) filterTables();
 });
 
@@ -139,7 +158,7 @@ for (const name of ['selectionchange', 'input']) document.addEventListener(name,
 
 page.addEventListener('shown', () => {
   if (!sqlBox()) return;
-  sqlBox().value ||= sqlDraft;
+  showDraft();
   if (linkedSql) appendSql(linkedSql);
   linkedSql = null;
   labelRunButton();

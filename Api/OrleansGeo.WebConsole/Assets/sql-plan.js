@@ -61,7 +61,8 @@ function planCost(plan, marks) {
 function sqlPlan(value, marks) {
   const [plan] = JSON.parse(typeof value === 'string' ? value : JSON.stringify(value));
   const roots = [plan.Plan, ...plan.Subqueries], rowsMax = Math.max(1, ...roots.map(mostRows));
-  const hint = 'Actual Rows' in plan.Plan ? 'The statement was executed.' : 'The statement was not executed. Analyze does that, and counts the rows.';
+  const hint = 'Actual Rows' in plan.Plan ? 'The statement was executed.'
+    : 'The statement was not executed. Analyze does that, and counts the rows.';
   return make('section', { className: 'panel plan' },
     ...planCost(plan, marks),
     make('ul', { className: 'flow', tabIndex: 0 }, ...roots.map(root => planStep(root, marks, rowsMax))),

@@ -53,7 +53,7 @@ internal sealed record Headline(string Title, string Text)
         {
             return new(
                 $"{Display.List(places)} {Verb(places.Length, "is", "are")} down. The others took over.",
-                $"{TakenOver(page)}{Next(survives, isBack: false)}");
+                $"{TakenOver(page)}{Rebuilding(state)} {CanLose(survives)}");
         }
 
         if (faults.Clocks is [_, ..] clocks)
@@ -65,7 +65,7 @@ internal sealed record Headline(string Title, string Text)
 
         var all = state.Nodes.Length == 1 ? "The only node is" : $"All {state.Nodes.Length} nodes are";
         return new($"{all} up. {CanLose(survives)}", faults.Healed is not null
-            ? Next(survives, isBack: true)
+            ? Returning(state)
             : page.Demo is not null ? "Crash a region to see what happens. The pulse below the map shows what its users notice."
             : "Each range has a leader that answers.");
     }
@@ -103,12 +103,18 @@ internal sealed record Headline(string Title, string Text)
                 + $"{Display.Seconds((events[^1].At - page.Faults.Since!.Value).TotalSeconds)}. ";
     }
 
-    private static string Next(SurvivalReport cluster, bool isBack) => (isBack, cluster) switch
+    private static string Rebuilding(ClusterState state) =>
+        state.Ranges.Count(range => range.Replicas.Any(replica => state.Node(replica.Node) is { } node && !ClusterState.IsUp(node))) switch
+        {
+            0 => "No range has a replica there.",
+            var count => $"{Display.Many(count, "range lacks", "ranges lack")} a replica until it is back or rebuilt.",
+        };
+
+    private static string Returning(ClusterState state) => state.Ranges.Count(range => range.Misplaced is not null
+        || (range.HomeRegion is { } home && state.Node(range.Leaseholder) is { } leader && leader.Region != home)) switch
     {
-        (true, { AnyRegion: true }) => "Everything is back, and each region leads its own data again.",
-        (true, _) => "Everything is back. Replicas and leaders return to their home regions.",
-        (false, { AnyNode: true }) => "The lost replicas were rebuilt: any one more node can be lost.",
-        _ => "Until the lost replicas are rebuilt, one more loss would stop something.",
+        0 => "Everything is back, and each region leads its own data again.",
+        var count => $"Everything is back. The replicas or the leader of {Display.Many(count, "range")} have not returned home yet.",
     };
 
     /// <summary>Names whole regions instead of all their nodes.</summary>

@@ -27,8 +27,8 @@ internal sealed record StoppedTable(RangeOwner Owner, RangeInfo[] Stopped, int R
             .ThenBy(static table => Display.Table(table.Owner), StringComparer.Ordinal),
     ];
 
-    private static bool IsStopped(RangeInfo range) => 2 * VotersOf(range).Count(static voter => voter.Live) <= VotersOf(range).Count();
+    /// <summary>Returns the replicas of a range that vote, with its witness.</summary>
+    public static IEnumerable<ReplicaInfo> VotersOf(RangeInfo range) => range.Replicas.Where(static replica => replica.Role != "non-voter");
 
-    private static IEnumerable<ReplicaInfo> VotersOf(RangeInfo range) =>
-        range.Replicas.Where(static replica => replica.Role != "non-voter");
+    private static bool IsStopped(RangeInfo range) => 2 * VotersOf(range).Count(static voter => voter.Live) <= VotersOf(range).Count();
 }

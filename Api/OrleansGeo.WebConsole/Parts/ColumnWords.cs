@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.WebConsole.Parts;
 
 /// <summary>Describes the columns of a table.</summary>
-internal static class ColumnWords
+internal static partial class ColumnWords
 {
     /// <summary>Returns the declared type, or else the type of the REST interface.</summary>
     public static string Type(ColumnSpec column) => Declared(column) ?? ColumnType.NameOf(column.Type);
@@ -26,6 +27,11 @@ internal static class ColumnWords
     /// <summary>Returns the default value or function; null if there is none.</summary>
     public static string? Default(ColumnSpec column) =>
         column.DefaultFunction ?? (column.Default is { IsNull: false } value ? DatumText.Format(value) : null);
+
+    /// <summary>Returns the labels of an enum, or of a domain over one, in their order; null for other types.</summary>
+    public static IEnumerable<string>? Labels(ColumnSpec column) => EnumDeclaration().Match(column.SqlType ?? "") is { Success: true } match
+        ? match.Groups["label"].Captures.Select(static label => label.Value.Replace("''", "'", StringComparison.Ordinal))
+        : null;
 
     /// <summary>Returns the identity or expression of a column, and the tables to which it refers.</summary>
     public static IEnumerable<string> Rules(TableInfo table, ColumnSpec column) =>
@@ -65,4 +71,8 @@ internal static class ColumnWords
             _ => "serial",
         }
         + (sequence is { Start: 1, Increment: 1 } ? "" : FormattableString.Invariant($" from {sequence.Start} by {sequence.Increment}"));
+
+    // The stored declaration of the type, such as: text ENUM public.mood OID 16384 ('sad', 'ok').
+    [GeneratedRegex("""^text ENUM ("[^"]*"|[^" ])+ OID \d+ \(('(?<label>([^']|'')*)'(, )?)*\)""", RegexOptions.ExplicitCapture)]
+    private static partial Regex EnumDeclaration();
 }

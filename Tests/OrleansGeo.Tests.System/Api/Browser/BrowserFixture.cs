@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text.Json;
 using Microsoft.Playwright;
 using Npgsql;
 using OrleansGeo.Demo;
@@ -57,12 +58,29 @@ public sealed class BrowserFixture : IAsyncLifetime
     }
 
     /// <summary>Executes statements in the example database, over REST.</summary>
-    public async Task ExecuteAsync(string sql)
+    public Task ExecuteAsync(string sql) => QueryAsync(sql);
+
+    /// <summary>Executes statements over REST, and returns the rows of the last one as JSON.</summary>
+    public async Task<string> QueryAsync(string sql, string database = "movr")
     {
         var cancellation = TestContext.Current.CancellationToken;
-        using var response = await _demo.Http.PostAsJsonAsync(_demo.At("/v1/databases/movr/sql"), new { sql }, cancellation);
-        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(cancellation));
+        using var response = await _demo.Http.PostAsJsonAsync(_demo.At($"/v1/databases/{database}/sql"), new { sql }, cancellation);
+        var text = await response.Content.ReadAsStringAsync(cancellation);
+        Assert.True(response.IsSuccessStatusCode, text);
+        return RowsOf(JsonElement.Parse(text));
     }
+
+    /// <summary>Creates a database and executes statements in it. It survives a region, as other tests expect of the whole demo.</summary>
+    public async Task CreateDatabaseAsync(string name, string sql)
+    {
+        await ExecuteAsync($"""
+            CREATE DATABASE {name} PRIMARY REGION "us-east1" REGIONS "us-west1", "europe-west1" SURVIVE REGION FAILURE
+            """);
+        await QueryAsync(sql, name);
+    }
+
+    internal static string RowsOf(JsonElement answer) =>
+        answer.GetProperty("results").EnumerateArray().Last().TryGetProperty("rows", out var rows) ? rows.GetRawText() : "";
 
     /// <summary>Connects to the SQL port of the example database.</summary>
     public async Task<NpgsqlConnection> ConnectAsync(string application)
@@ -80,11 +98,13 @@ public sealed class BrowserFixture : IAsyncLifetime
     /// <param name="width">The width of the window.</param>
     /// <param name="height">The height of the window.</param>
     /// <param name="isDark">Whether the user prefers a dark theme.</param>
-    /// <param name="answer">
-    /// The JSON that the browser gets for a path, instead of the demo's. A page that is already open may miss a new route for a moment.
+    /// <param name="route">
+    /// Answers the requests for a path instead of the demo. A page that is already open may miss a new route for a moment.
     /// </param>
+    /// <param name="at">The address of another node than the shared demo.</param>
     public async Task<Window> OpenAsync(
-        string page = "map", int width = 1280, int height = 900, bool isDark = false, (string Path, string Json)? answer = null)
+        string page = "map", int width = 1280, int height = 900, bool isDark = false,
+        (string Path, Func<IRoute, Task> Answer)? route = null, string? at = null)
     {
         Assert.SkipWhen(_browser is null, "Chromium is not installed");
         var context = await _browser.NewContextAsync(new()
@@ -94,47 +114,13 @@ public sealed class BrowserFixture : IAsyncLifetime
             ReducedMotion = ReducedMotion.NoPreference,
         });
         context.SetDefaultTimeout(TimeoutMs);
-        if (answer is var (path, json))
+        if (route is var (path, answer))
         {
-            await context.RouteAsync($"**{path}", route => route.FulfillAsync(new() { ContentType = "application/json", Body = json }));
+            await context.RouteAsync($"**{path}", answer);
         }
 
         var window = new Window(context, await context.NewPageAsync());
-        await window.Page.GotoAsync($"{_demo.Host.UrlText}/#/{page}");
+        await window.Page.GotoAsync($"{at ?? _demo.Host.UrlText}/#/{page}");
         return window;
-    }
-}
-
-/// <summary>A window of the browser. It fails the test if the page reported an error.</summary>
-public sealed class Window : IAsyncDisposable
-{
-    private readonly IBrowserContext _context;
-    private readonly List<string> _errors = [];
-
-    public Window(IBrowserContext context, IPage page)
-    {
-        _context = context;
-        Page = page;
-        page.PageError += (_, error) => _errors.Add(error);
-        page.Console += (_, message) =>
-        {
-            // The browser reports each refused request as an error. The tests of refusals look at the page instead.
-            if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
-            {
-                _errors.Add(message.Text);
-            }
-        };
-    }
-
-    public IPage Page { get; }
-
-    /// <summary>Waits until the title of the page is as expected.</summary>
-    public Task TitleAsync(string text) =>
-        Assertions.Expect(Page.Locator("#content h1").First).ToContainTextAsync(text);
-
-    public async ValueTask DisposeAsync()
-    {
-        await _context.DisposeAsync();
-        Assert.Empty(_errors);
     }
 }

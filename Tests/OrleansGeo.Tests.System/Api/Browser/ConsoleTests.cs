@@ -103,8 +103,8 @@ public sealed class ConsoleTests(BrowserFixture browser)
         await Assertions.Expect(page.Locator("label:has([name=columns]) + .refused")).ToContainTextAsync("size");
         await page.GetByLabel("Columns, in their order").FillAsync("docks, city");
         await page.GetByRole(AriaRole.Button, new() { Name = "Add the index" }).ClickAsync();
-        await window.TitleAsync("operation");
-        await Assertions.Expect(page.Locator(".op").First).ToContainTextAsync("by-docks");
+        await Assertions.Expect(window.Started).ToContainTextAsync(new Regex("(?s)by-docks.*done"));
+        await Assertions.Expect(page.Locator(".cols tr", new() { HasText = "by-docks" })).ToContainTextAsync("ready");
         await Assertions.Expect(refusal).ToHaveCountAsync(0);
     }
 
@@ -116,7 +116,8 @@ public sealed class ConsoleTests(BrowserFixture browser)
             browser.Demo.At("/v1/databases/movr/tables/vehicles/indexes"),
             new { name = "one-kind", columns = new[] { "kind" }, unique = true }, TestContext.Current.CancellationToken);
         Assert.Equal(HttpStatusCode.Accepted, begun.StatusCode);
-        await Assertions.Expect(window.Page.Locator(".op .alarm")).ToContainTextAsync("have the same kind");
+        var operation = window.Page.Locator(".op", new() { HasText = "one-kind" });
+        await Assertions.Expect(operation.Locator(".alarm")).ToContainTextAsync("have the same kind");
     }
 
     [Fact]
@@ -164,18 +165,6 @@ public sealed class ConsoleTests(BrowserFixture browser)
         await page.GetByLabel("New name").FillAsync("older-notes");
         await page.GetByRole(AriaRole.Button, new() { Name = "Bring back", Exact = true }).ClickAsync();
         await window.TitleAsync("older-notes");
-    }
-
-    [Fact]
-    [Long]
-    public async Task Views_are_listed_on_demand()
-    {
-        await PostAsync("/../sql", """{"sql":"CREATE VIEW answer AS SELECT 42"}""");
-        await using var window = await browser.OpenAsync("tables/movr");
-
-        await window.Page.GetByRole(AriaRole.Link, new() { Name = "List them" }).ClickAsync();
-
-        await Assertions.Expect(window.Page.Locator("#objects tr", new() { HasText = "answer" })).ToContainTextAsync("SELECT 42");
     }
 
     [Fact]
@@ -236,17 +225,6 @@ public sealed class ConsoleTests(BrowserFixture browser)
         await window.Page.Locator("#region-us-west1").FocusAsync();
         await keyboard.PressAsync("Enter");
         await Assertions.Expect(window.Page.Locator(".side")).ToContainTextAsync("us-west1 leads");
-    }
-
-    [Fact]
-    public async Task Search_leaves_out_unfinished_tables()
-    {
-        const string Databases = """{"databases":[{"name":"d","tables":["whole","partial"],"unfinishedTables":["partial"]}]}""";
-        await using var window = await browser.OpenAsync("operations", answer: ("/v1/databases", Databases));
-        await window.TitleAsync("operation");
-        await window.Page.Keyboard.PressAsync("/");
-        await window.Page.Keyboard.TypeAsync("d. rows");
-        await Assertions.Expect(window.Page.Locator("#palette li")).ToHaveTextAsync(["d.whole rows"]);
     }
 
     [Fact]
@@ -317,7 +295,8 @@ public sealed class ConsoleTests(BrowserFixture browser)
         string[] pages =
         [
             "map", "survival", "tables", "tables/movr/payments", "tables/movr/vehicles/rows", "tables/movr/vehicles/columns", "operations",
-            "ranges", "metrics", "nodes", "backups", "patterns", "sql", "sessions", "statements",
+            "ranges", "metrics", "nodes", "backups", "backups/local?new=backup", "objects/movr", "patterns", "sql?db=movr", "sessions",
+            "statements?db=movr",
         ];
         foreach (var page in pages)
         {

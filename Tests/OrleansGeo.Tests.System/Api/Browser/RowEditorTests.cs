@@ -50,7 +50,7 @@ public sealed class RowEditorTests(BrowserFixture browser)
         }
     }
 
-    private static ILocator Field(Window window, string name) => window.Page.Locator($"#row-editor [name={name}]");
+    private static ILocator Field(Window window, string name) => window.Page.Locator($"#row-editor [data-member={name}]");
 
     private static Task SaveAsync(Window window) => window.Page.GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
 

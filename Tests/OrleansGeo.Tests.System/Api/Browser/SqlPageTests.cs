@@ -42,6 +42,20 @@ public sealed class SqlPageTests(BrowserFixture browser)
         }
     }
 
+    [Theory]
+    [Long]
+    [InlineData("SELECT 1;\nSELECT 1 / (rides - rides) FROM vehicles;\nSELECT 3", "2 of 3", "Line 2: SELECT 1 /")]
+    [InlineData("SELECT 1;\nSELECT 2;\nSELECT missing", "3 of 3", "Line 3: SELECT missing")]
+    [InlineData("SELECT 1;\nSELECT 1 / 0", "2 of 2", "Line 2: SELECT 1 /")]
+    public async Task Error_names_its_statement(string sql, string statement, string place)
+    {
+        await using var window = await browser.OpenAsync("sql?db=movr");
+        await window.Page.Locator("#sql textarea").FillAsync(sql);
+        await window.Page.Keyboard.PressAsync("Control+Enter");
+        await Assertions.Expect(window.Page.Locator("#sql-output")).ToContainTextAsync($"Statement {statement} failed.");
+        await Assertions.Expect(window.Page.Locator(".place")).ToContainTextAsync(place);
+    }
+
     [Fact]
     public async Task Tables_and_history_fill_the_box_until_the_user_signs_out()
     {

@@ -41,8 +41,8 @@ public sealed class TableEditorTests(BrowserFixture browser)
         var (keys, text) = (page.Locator(".rows td:first-child"), "=" + new string('x', 500));
         await Link("Rows").ClickAsync();
         await Link("Add a row").ClickAsync();
-        await page.Locator("#row-editor [name=town]").FillAsync("Gamma");
-        await page.Locator("#row-editor [name=note]").FillAsync(text);
+        await page.Locator("#row-editor [data-member=town]").FillAsync("Gamma");
+        await page.Locator("#row-editor [data-member=note]").FillAsync(text);
         await Button("Add the row").ClickAsync();
         await Assertions.Expect(keys).ToHaveTextAsync(["Alpha", "Beta", "Gamma"]);
         Assert.True(await page.Locator(".rows").EvaluateAsync<bool>("rows => rows.scrollWidth <= rows.clientWidth"));

@@ -16,9 +16,12 @@ public sealed class DemoFixture : IAsyncLifetime
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = s_timeout };
 
+    /// <summary>The time without contact after which the replicas of a node are rebuilt; null for that of the demo.</summary>
+    public TimeSpan? TimeUntilDead { get; init; }
+
     public async ValueTask InitializeAsync()
     {
-        Host = await StartAsync(null);
+        Host = await StartAsync(null, TimeUntilDead);
         await UntilHealthyAsync();
     }
 
@@ -29,8 +32,13 @@ public sealed class DemoFixture : IAsyncLifetime
     }
 
     /// <summary>Starts a separate demo. An internal error of a node fails the test that uses the demo.</summary>
-    internal static Task<DemoHost> StartAsync(string? data) => DemoHost.StartAsync(
-        new() { HttpPort = NextPort(), SqlPort = NextPort(), Data = data }, static text => TestContext.Current.SendDiagnosticMessage(text));
+    internal static Task<DemoHost> StartAsync(string? data, TimeSpan? timeUntilDead = null)
+    {
+        var options = new DemoOptions { HttpPort = NextPort(), SqlPort = NextPort(), Data = data };
+        return DemoHost.StartAsync(
+            options with { TimeUntilDead = timeUntilDead ?? options.TimeUntilDead },
+            static text => TestContext.Current.SendDiagnosticMessage(text));
+    }
 
     /// <summary>Returns the first of the ten consecutive ports that a demo needs.</summary>
     public static int NextPort() => FreePorts.Next(10);

@@ -1,0 +1,40 @@
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace OrleansGeo.Tests.Api.Browser;
+
+/// <summary>An import in the console says what it will do and what it has done.</summary>
+[Collection(SharedBrowser.Name)]
+public sealed class ImportFormTests(BrowserFixture browser)
+{
+    [Fact]
+    public async Task Name_of_an_existing_table_is_refused_for_a_new_one()
+    {
+        await using var window = await browser.OpenAsync("tables/movr?new=import");
+        await browser.ExecuteAsync("CREATE TABLE taken (id int PRIMARY KEY)");
+        await window.ChooseFileAsync("id\n1\n");
+        await window.Page.GetByLabel("Name of the new table").FillAsync("taken");
+        await window.Button("Import it").ClickAsync();
+        await Expect(window.Refusal).ToContainTextAsync("The table taken exists already.");
+        Assert.Equal("[]", await browser.QueryAsync("TABLE taken"));
+        await window.Link("import into that table").ClickAsync();
+        await window.TitleAsync("movr.taken");
+        await Expect(window.Button("Import it")).ToBeVisibleAsync();
+    }
+
+    [Fact]
+    [Long]
+    public async Task Every_failed_line_can_be_seen()
+    {
+        await using var window = await browser.OpenAsync("patterns");
+        await browser.ExecuteAsync("CREATE TABLE counts (id int PRIMARY KEY, n int)");
+        await window.GoAsync("tables/movr/counts/rows?new=import");
+        await window.ChooseFileAsync("id,n\n0,0\n" + string.Concat(Enumerable.Range(1, 1_200).Select(static id => $"{id},many\n")));
+        await window.Button("Import it").ClickAsync();
+        await Expect(window.Page.Locator(".report")).ToContainTextAsync("Line 1002: ");
+        var all = await window.DownloadAsync(window.Page.GetByRole(AriaRole.Button, new() { Name = "1,200 failures" }));
+        Assert.Equal(Enumerable.Range(3, 1_200).Select(static line => $"Line {line}"), all.TrimEnd().Split('\n').Select(Head));
+
+        static string Head(string line) => line.Split(':')[0];
+    }
+}
