@@ -31,13 +31,16 @@ function failureList(failures, fileName) {
   ];
 }
 
-function describeReport({ rows, written, failed, notes, table, preview }) {
+// The notes of the node name the columns that the file lacks, and what becomes of them.
+function describeReport({ rows, written, created, replaced, failed, mode, notes, table, preview }) {
   const summary = preview ? `${many(rows - failed, 'row')} can be read, and ${failed} cannot. Nothing was written.`
     : `${many(written, 'row')} written, ${failed} failed.`;
-  const columns = table.columns.map(({ name, type }) => `${name} (${type}${table.primaryKey.includes(name) ? ', key' : ''})`);
+  const counts = `${many(created, 'row')} added, ${many(replaced, 'existing row')} ${mode === 'put' ? 'replaced' : 'changed'}.`;
+  const columns = table.columns.filter(({ source }) => source !== null)
+    .map(({ name, type }) => `${name} (${type}${table.primaryKey.includes(name) ? ', key' : ''})`);
   return [
-    make('p', { className: failed ? 'alarm' : '' }, make('b', {}, summary)),
-    ...[`Columns: ${columns.join(', ')}.`, ...notes].map(text => make('p', { className: 'soft' }, text)),
+    make('p', { className: failed ? 'alarm' : '' }, make('b', {}, summary), preview ? '' : ` ${counts}`),
+    ...[`Columns in the file: ${columns.join(', ')}.`, ...notes].map(text => make('p', { className: 'soft' }, text)),
   ];
 }
 

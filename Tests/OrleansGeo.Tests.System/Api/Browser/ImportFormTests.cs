@@ -8,6 +8,26 @@ namespace OrleansGeo.Tests.Api.Browser;
 public sealed class ImportFormTests(BrowserFixture browser)
 {
     [Fact]
+    public async Task File_with_some_columns_keeps_the_others_and_the_check_and_the_report_say_so()
+    {
+        await using var window = await browser.OpenAsync("patterns");
+        var report = window.Page.Locator(".report");
+        await browser.ExecuteAsync("""
+            CREATE TABLE guests (id int PRIMARY KEY, name text, city text, a int, b int, c int, d int, e int);
+            INSERT INTO guests VALUES (1, 'Ann', 'Oslo', 1, 2, 3, 4, 5)
+            """);
+        await window.GoAsync("tables/movr/guests/rows?new=import");
+        await window.ChooseFileAsync("id;city\n1;Rome\n2;Bern\n3;Graz\n");
+        await window.Button("Check it").ClickAsync();
+        await Expect(report).ToContainTextAsync("Columns in the file: id (int64, key), city (string).");
+        await Expect(report).ToContainTextAsync("The file lacks the columns name, a, b, c, d, e. Existing rows keep these values");
+
+        await window.Button("Import it").ClickAsync();
+        await Expect(report).ToContainTextAsync("3 rows written, 0 failed. 2 rows added, 1 existing row changed.");
+        Assert.Equal("""[[1,"Ann","Rome",1,2,3,4,5]]""", await browser.QueryAsync("SELECT * FROM guests WHERE id = 1"));
+    }
+
+    [Fact]
     public async Task Name_of_an_existing_table_is_refused_for_a_new_one()
     {
         await using var window = await browser.OpenAsync("tables/movr?new=import");
