@@ -45,6 +45,9 @@ public sealed class HeadlineTests
             Assert.DoesNotContain("elect", page.Split("<p>")[1].Split("</p>")[0], StringComparison.Ordinal);
         }
 
+        var rows = (await api.SendAsync("GET", "/console/tables/geo/city/rows")).Is(200).Text;
+        Assert.Equal(!works, rows.Contains("data-retry", StringComparison.Ordinal));
+
         var other = (await api.SendAsync("GET", "/console/operations")).Is(200).Text;
         Assert.Equal(!works, other.Contains("ranges have stopped", StringComparison.Ordinal));
     }

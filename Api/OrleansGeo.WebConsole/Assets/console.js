@@ -61,7 +61,7 @@ function showAnswer(answer, wanted) {
   if (ok || status === 304) {
     trouble('');
     if (ok) show(content, wanted);
-    return +$('#content').dataset.refresh;
+    return +$('#content').dataset.refresh || ($('[data-retry]', page) ? RETRY_MS : 0);
   }
   const isTemporary = status >= 500 || status === 429, isSignedOut = status === 401 && !sessionStorage.getItem('key');
   trouble(isSignedOut ? '' : sentence(content.detail ?? (isTemporary ? `The node answered with ${status}` : 'This page does not exist')));

@@ -3,7 +3,7 @@
 const PLACES_SHOWN_MAX = 200;
 const palette = $('#palette'), paletteList = $('ul', palette), paletteInput = $('input', palette);
 
-// The groups of places, each with { name, kind, open }, and the place that Enter opens.
+// The groups of places, each with { name, kind, open }, with what is missing in them; and the place that Enter opens.
 let places = {}, chosenPlace = 0;
 
 // The page may change while the list is open. An action whose request is another one by then is not sent.
@@ -15,7 +15,7 @@ function actionOf(control) {
 function openPalette() {
   const mine = places = {
     pages: $$('#nav a').map(link => ({ name: link.dataset.name, kind: 'page', open: () => link.click() })),
-    tables: [], objects: [], actions: $$('[data-action]', page).map(actionOf),
+    tables: [], objects: [], actions: $$('[data-action]', page).map(actionOf), gaps: {},
   };
   [paletteInput.value, chosenPlace, $('p', palette).textContent] = ['', 0, ''];
   palette.showModal();
@@ -28,11 +28,13 @@ function openPalette() {
 async function addPlaces(groups, group) {
   const { response, content } = await ask('GET', `console/places/${group}`).catch(() => ({}));
   if (groups !== places) return;
-  const gap = response?.ok ? content.gap : 'The databases cannot be searched now.';
-  if (gap) $('p', palette).textContent = gap;
-  if (!response?.ok) return;
+  const { places: listed = [], gap, isTemporary } = response?.ok ? content
+    : { gap: 'The databases cannot be searched now.', isTemporary: !response || response.status >= 429 };
+  groups.gaps[group] = gap && gap + (isTemporary ? ' The console tries again.' : '');
+  $('p', palette).textContent = Object.values(groups.gaps).find(Boolean) ?? '';
+  if (isTemporary) setTimeout(() => palette.open && groups === places && addPlaces(groups, group), RETRY_MS);
   const chosen = foundPlaces()[chosenPlace];
-  groups[group] = content.places.map(({ name, kind, address }) => ({ name, kind, open: () => navigate(address) }));
+  groups[group] = listed.map(({ name, kind, address }) => ({ name, kind, open: () => navigate(address) }));
   chosenPlace = chosenPlace && Math.max(0, foundPlaces().indexOf(chosen));
   listPlaces();
 }

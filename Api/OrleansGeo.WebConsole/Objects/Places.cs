@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Watching;
 
 namespace OrleansGeo.WebConsole.Objects;
@@ -10,8 +11,7 @@ internal static class Places
     public static async Task<IResult> ListTablesAsync(HttpContext http, ClusterSource source)
     {
         var databases = await ReadAsync(http, source);
-        var gap = databases.Error is { } error ? $"Some tables cannot be listed: {error.Detail}" : null;
-        return Answer(http, databases.All.SelectMany(TablesOf), gap);
+        return Answer(http, databases.All.SelectMany(TablesOf), "Some tables", databases.Error);
     }
 
     public static async Task<IResult> ListObjectsAsync(HttpContext http, ClusterSource source)
@@ -23,9 +23,8 @@ internal static class Places
             static list => list.Objects.Value ?? [],
             static (list, one) => new Place($"{list.Name}.{one.FullName}", one.Kind, one.AddressIn(list.Name)));
         string[] unread = [.. lists.Where(static list => !list.Objects.IsOk).Select(static list => list.Name)];
-        return Answer(
-            http, places.Distinct(),
-            unread.Length == 0 ? null : $"The views, functions and types of {AmountText.Some(unread)} cannot be read now.");
+        var error = lists.Select(static list => list.Objects.Error).FirstOrDefault(static one => one is not null);
+        return Answer(http, places.Distinct(), error is null ? "" : $"The objects of {AmountText.Some(unread)}", error);
     }
 
     private static Task<ReadableDatabases> ReadAsync(HttpContext http, ClusterSource source) => ReadableDatabases.ReadAsync(
@@ -42,10 +41,12 @@ internal static class Places
     }
 
     // The gap tells the user what is missing.
-    private static IResult Answer(HttpContext http, IEnumerable<Place> places, string? gap)
+    private static IResult Answer(HttpContext http, IEnumerable<Place> places, string missing, GeoError? error)
     {
+        var gap = error is null ? null : $"{missing} cannot be read: {error.Detail.TrimEnd('.')}.";
+        var isTemporary = error is not null && ProblemKinds.Of(error.Kind).Retryable;
         http.Response.Headers.CacheControl = "no-store";
-        return Results.Text(PageContext.Body(new { places, gap }), "application/json");
+        return Results.Text(PageContext.Body(new { places, gap, isTemporary }), "application/json");
     }
 
     private sealed record Place(string Name, string Kind, string Address);

@@ -68,6 +68,18 @@ public sealed class ObjectPageTests(BrowserFixture browser)
     }
 
     [Fact]
+    public async Task Go_to_asks_again_after_a_read_that_failed_for_now()
+    {
+        var requests = 0;
+        await using var window = await browser.OpenAsync("patterns", route: ("/console/places/objects", route =>
+            Interlocked.Increment(ref requests) == 1 ? route.FulfillAsync(new() { Status = 503 }) : route.ContinueAsync()));
+        await window.Page.Keyboard.PressAsync("/");
+        await window.Page.Keyboard.TypeAsync("movr schema");
+        await Expect(window.Page.Locator("#palette li")).ToHaveTextAsync(["movr.public schema"]);
+        await Expect(window.Page.Locator("#palette p")).ToBeEmptyAsync();
+    }
+
+    [Fact]
     public async Task Go_to_names_each_action()
     {
         await using var window = await browser.OpenAsync("map?node=n1&region=us-east1");
