@@ -22,9 +22,11 @@ internal sealed class LargeRows : BulkFeature
 
     protected override ImmutableArray<IndexSpec> Indexes => Prng.Chance(0.3) ? [new("byNote", ["n"]) { Storing = ["v"] }] : [];
 
-    // The rows would use up the space that a full disk has left.
+    // The rows would use up the space that a full disk has left. One of them has a thousand times the size of a range that is slowed.
     public override SimRunOptions? Configure(SimRunOptions options) =>
-        options.Features.Any(static one => one is DiskFullOfRows or DiskFullOfOtherFiles) ? null : options.Without(FaultKind.FillDisk);
+        options.Features.Any(static one => one is DiskFullOfRows or DiskFullOfOtherFiles or SlowedWriters)
+            ? null
+            : options.Without(FaultKind.FillDisk);
 
     public override NodeOptions Tune(NodeOptions options) => options with { SplitBytes = 64 << 20 };
 
