@@ -13,7 +13,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
     /// <summary>Test builds only: a block keeps its tables closed while it waits for one that will need them again.</summary>
     public const string BugWaitsWithTables = "drafts.lock-waits-with-tables";
 
-    private const int TablesMax = 100;
+    private const int TablesMax = 1_000;
 
     // A block releases its records right after its tables.
     private static readonly TimeSpan s_releaseTime = TimeSpan.FromSeconds(2);
@@ -102,27 +102,29 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         }
     }
 
-    // Returns the first table whose record another block has kept for the given time; null if there is none.
+    // Returns a table whose record another block has kept for the given time; null if the block has all records.
     private async Task<TableInfo?> TakeRecordsAsync(RequestState scope, TableInfo[] tables, TimeSpan? waitMax)
     {
-        foreach (var table in tables)
+        long[] wanted = [.. tables.Select(static table => table.Id).Except(state.Block.TableLocks?.Held ?? [])];
+        if (wanted is [])
         {
-            var locks = state.Block.TableLocks ?? new(sql.Core.RandomId(), [], []);
-            locks = locks.Asked.Contains(table.Id) ? locks
-                : locks.Asked.Length < TablesMax ? locks with { Asked = locks.Asked.Add(table.Id) }
-                : throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables");
-            state.NoteTableLocks(locks);
-            if (!locks.Held.Contains(table.Id))
-            {
-                if (!await sql.TableLocks.TryTakeAsync(scope, table.Id, locks.Owner, waitMax))
-                {
-                    return table;
-                }
-
-                state.NoteTableLocks(locks with { Held = locks.Held.Add(table.Id) });
-            }
+            return null;
         }
 
+        var locks = state.Block.TableLocks ?? new(sql.Core.RandomId(), [], []);
+        locks = locks with { Asked = [.. locks.Asked.Union(wanted)] };
+        if (locks.Asked.Length > TablesMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables");
+        }
+
+        state.NoteTableLocks(locks);
+        if (await sql.TableLocks.TakeAsync(scope, wanted, locks.Owner, waitMax) is { } kept)
+        {
+            return Array.Find(tables, table => table.Id == kept);
+        }
+
+        state.NoteTableLocks(locks with { Held = locks.Held.AddRange(wanted) });
         return null;
     }
 }

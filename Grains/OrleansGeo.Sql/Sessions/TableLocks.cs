@@ -26,15 +26,18 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
     /// <summary>Returns the name of a block in the list of locks.</summary>
     public static string IdOf(ImmutableArray<byte> owner) => Convert.ToHexStringLower(owner.AsSpan());
 
-    /// <summary>Takes the lock of a table. Returns false if another block has kept it for the given time.</summary>
-    /// <exception cref="StoreFailedException">The deadline has passed. The lock may have been taken.</exception>
-    public async Task<bool> TryTakeAsync(RequestState scope, long table, ImmutableArray<byte> owner, TimeSpan? waitMax)
+    /// <summary>
+    /// Takes the locks of some tables in one write. Returns null, or a table that another block has kept for the given time. It has then
+    /// taken none.
+    /// </summary>
+    /// <exception cref="StoreFailedException">The deadline has passed. The locks may have been taken.</exception>
+    public async Task<long?> TakeAsync(RequestState scope, long[] tables, ImmutableArray<byte> owner, TimeSpan? waitMax)
     {
         var began = core.Host.Time.GetTimestamp();
         AwaitedTable? listed = null;
         try
         {
-            return await TryTakeAsync(scope, table, owner, waitMax, holder =>
+            return await TakeAsync(scope, tables, owner, waitMax, (table, holder) =>
                 listed = core.Requests.NoteWait(listed, scope, began, new(table, Lock: null) { RecordOwner = IdOf(holder) }));
         }
         finally
@@ -43,13 +46,14 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
         }
     }
 
-    private async Task<bool> TryTakeAsync(
-        RequestState scope, long table, ImmutableArray<byte> owner, TimeSpan? waitMax, Action<ImmutableArray<byte>> noteHolder)
+    private async Task<long?> TakeAsync(
+        RequestState scope, long[] tables, ImmutableArray<byte> owner, TimeSpan? waitMax, Action<long, ImmutableArray<byte>> noteHolder)
     {
         var own = new TableLock(core.Host.Self.Id, core.Host.IncarnationOf(core.Host.Self.Id) ?? default, owner);
         var began = core.Host.Time.GetTimestamp();
-        var (heardAt, seen, other) = (began, HlcTimestamp.Zero, owner);
-        while (await WriteAsync(scope, table, own, MayTake) is { } error)
+        var heard = Array.ConvertAll(tables, _ => (At: began, Version: HlcTimestamp.Zero));
+        var other = (Table: tables[0], Owner: owner);
+        while (await WriteAsync(scope, tables, own, MayTake, needsAll: true) is { } error)
         {
             if (error != s_held)
             {
@@ -58,10 +62,10 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
 
             if (core.Host.Time.GetElapsedTime(began) >= waitMax)
             {
-                return false;
+                return other.Table;
             }
 
-            noteHolder(other);
+            noteHolder(other.Table, other.Owner);
             await core.PauseAsync(scope, s_poll);
             if (scope.IsOver)
             {
@@ -70,15 +74,17 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
             }
         }
 
-        return true;
+        return null;
 
-        bool MayTake(TableLock holder, HlcTimestamp version)
+        bool MayTake(int position, TableLock holder, HlcTimestamp version)
         {
-            var isHeard = version != seen || holder.Node == own.Node || core.Host.IsLive(holder.Node);
-            (heardAt, seen, other) = (isHeard ? core.Host.Time.GetTimestamp() : heardAt, version, holder.Owner);
-            return !holder.Node.IsSome || holder.Owner.SequenceEqual(owner)
+            var isHeard = version != heard[position].Version || holder.Node == own.Node || core.Host.IsLive(holder.Node);
+            heard[position] = (isHeard ? core.Host.Time.GetTimestamp() : heard[position].At, version);
+            var isFree = !holder.Node.IsSome || holder.Owner.SequenceEqual(owner)
                 || core.Host.IncarnationOf(holder.Node)?.Value > holder.For.Value
-                || core.Host.Time.GetElapsedTime(heardAt) > s_silenceMax;
+                || core.Host.Time.GetElapsedTime(heard[position].At) > s_silenceMax;
+            other = isFree ? other : (tables[position], holder.Owner);
+            return isFree;
         }
     }
 
@@ -113,28 +119,30 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
     // A free lock is written too. Its new version refuses a write of this block that is still on its way.
     private async Task<bool> TryReleaseAsync(SqlTableLocks locks)
     {
-        foreach (var table in locks.Asked)
-        {
-            var scope = new RequestState(core.Host, s_release, HlcTimestamp.Zero, CancellationToken.None);
-            var error = await WriteAsync(
-                scope, table, TableLock.Free, (holder, _) => !holder.Node.IsSome || holder.Owner.SequenceEqual(locks.Owner));
-            if (error is not null && error != s_held)
-            {
-                return false;
-            }
-        }
-
-        return true;
+        var scope = new RequestState(core.Host, s_release, HlcTimestamp.Zero, CancellationToken.None);
+        var error = await WriteAsync(
+            scope, [.. locks.Asked], TableLock.Free, (_, holder, _) => !holder.Node.IsSome || holder.Owner.SequenceEqual(locks.Owner),
+            needsAll: false);
+        return error is null || error == s_held;
     }
 
-    private async Task<GeoError?> WriteAsync(RequestState scope, long table, TableLock next, Func<TableLock, HlcTimestamp, bool> mayReplace)
+    // The test gets the position of each table, its lock, and the version of that.
+    private async Task<GeoError?> WriteAsync(
+        RequestState scope, long[] tables, TableLock next, Func<int, TableLock, HlcTimestamp, bool> mayReplace, bool needsAll)
     {
-        var key = SystemKeys.TableLock(table);
-        var request = new CatalogRequest(string.Empty, key, null, RequestIds.Hash("lock table"), Everywhere: false);
-        return (await _commit.RunAsync(scope, request, [key], found => Decide(found[0]))).Error;
+        var keys = Array.ConvertAll(tables, SystemKeys.TableLock);
+        var request = new CatalogRequest(string.Empty, keys[0], null, RequestIds.Hash("lock table"), Everywhere: false);
+        return (await _commit.RunAsync(scope, request, keys, Decide)).Error;
 
-        (CatalogPlan? Plan, GeoError? Error) Decide(FoundValue found) => mayReplace(TableLock.Decode(found.Value), found.Version)
-            ? (new([new(WriteKind.Put, key, next.Encode(), KeyCheck.AsFound(key, found.Version).Precondition)]), null)
-            : (null, s_held);
+        (CatalogPlan? Plan, GeoError? Error) Decide(ImmutableArray<FoundValue> found)
+        {
+            ImmutableArray<KeyWrite> writes =
+            [
+                .. from i in Enumerable.Range(0, keys.Length)
+                   where mayReplace(i, TableLock.Decode(found[i].Value), found[i].Version)
+                   select new KeyWrite(WriteKind.Put, keys[i], next.Encode(), KeyCheck.AsFound(keys[i], found[i].Version).Precondition),
+            ];
+            return writes.Length >= (needsAll ? keys.Length : 1) ? (new(writes), null) : (null, s_held);
+        }
     }
 }

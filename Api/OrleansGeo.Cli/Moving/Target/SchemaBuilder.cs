@@ -6,8 +6,6 @@ namespace OrleansGeo.Cli.Moving.Target;
 /// <summary>Executes the steps of a move that are left.</summary>
 internal sealed class SchemaBuilder(MoveProgress progress, DatabaseConnection target, MoveState state)
 {
-    private const int TablesPerLock = 500;
-
     /// <summary>
     /// Gives the target exactly the objects up to a stage, in as few transactions as it accepts. An index costs nothing in the transaction
     /// that creates its table, and several round trips in a later one.
@@ -77,10 +75,13 @@ internal sealed class SchemaBuilder(MoveProgress progress, DatabaseConnection ta
     }
 
     // One lock of all tables costs the round trips that each foreign key or trigger would cost for its own tables.
-    private Task LockTablesAsync(IEnumerable<SchemaStep> steps)
+    private async Task LockTablesAsync(IEnumerable<SchemaStep> steps)
     {
         var named = steps.SelectMany(static step => DumpedName.FindAll(step.Statements[0])).ToHashSet();
         var tables = state.Plan.Tables.Where(table => named.Contains(new(table.Schema, table.Table))).Select(static table => table.Sql);
-        return target.ExecuteAsync(tables.Chunk(TablesPerLock).Select(static some => $"LOCK TABLE {string.Join(", ", some)}"));
+        if (string.Join(", ", tables) is [_, ..] listed)
+        {
+            await target.ExecuteAsync($"LOCK TABLE {listed}");
+        }
     }
 }

@@ -25,7 +25,7 @@ public sealed class CodeWarningTests
         ("AFTER INSERT ON t FOR EACH ROW", "PERFORM indirect(NEW.id);", "TRUNCATE or LOCK TABLE (in clear)"),
         ("AFTER INSERT ON t", "EXECUTE format('CREATE TABLE t%s ()', 1);", "EXECUTE"),
         ("AFTER INSERT ON t", "PERFORM set_config('app.user', 'a', true);", "set_config"),
-        ("AFTER INSERT ON t", "SET LOCAL TimeZone = 'UTC';", "SET"),
+        ("AFTER INSERT ON t", "SET LOCAL TimeZone = 'UTC';", "about the session"),
         ("BEFORE INSERT ON t", "DELETE FROM t;", "its own table"),
     ];
 

@@ -108,9 +108,9 @@ public sealed class LargeMoveTests(MoveServers servers) : IClassFixture<MoveServ
     public async Task Failover_of_a_source_that_keeps_its_slots_costs_only_the_table_whose_commit_was_lost()
     {
         using var primary = MoveServers.StartPostgres(MoveServers.NewPrograms(), "-c hot_standby_feedback=on");
+        using var standby = primary.StartStandby("standby");
         await using var move = await servers.CreateAsync(MoveRepairTests.Tables, postgres: primary);
         await move.SuperuserAsync("SELECT pg_create_physical_replication_slot('standby', true)");
-        using var standby = primary.StartStandby("standby");
         await using var session = new NpgsqlConnection($"{standby.ConnectionString};Pooling=false");
         await session.OpenAsync(TestContext.Current.CancellationToken);
         await SetAsync(session, "primary_slot_name = 'standby'");
