@@ -46,9 +46,7 @@ internal sealed class ImportOptions
         }
 
         Escapes = given("escapes") is { } escapes ? Enum.Parse<Escapes>(escapes, ignoreCase: true) : null;
-        TimeZone = given("timeZone") is { } zone
-            ? TimeText.FindZone(zone) ?? throw Wrong("timeZone", "use UTC, an offset such as +01:00, or a name such as Europe/Berlin")
-            : null;
+        TimeZone = ReadZone();
         ShortYears = ReadFirstYear() is { } from ? new(from, AreFirst: given("dateOrder") == "ymd") : null;
         Types = [.. List("types").Select(ReadType)];
     }
@@ -138,7 +136,7 @@ internal sealed class ImportOptions
 
     internal char? Quote => _given("quote") switch { "double" => '"', "single" => '\'', _ => null };
 
-    internal TimeZoneInfo? TimeZone { get; }
+    internal FileZone? TimeZone { get; }
 
     internal ShortYears? ShortYears { get; }
 
@@ -205,6 +203,18 @@ internal sealed class ImportOptions
     private long? ReadLine(string name) => _given(name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 ? line
         : throw Wrong(name, "use the number of a line; the first line is 1");
+
+    private FileZone? ReadZone()
+    {
+        if (_given("timeZone") is not { } name)
+        {
+            return null;
+        }
+
+        return FileZone.Find(name) ?? throw Wrong("timeZone", TimeZoneFiles.OfSystem.IsEmpty
+            ? "this system has no tz database (the package tzdata); use UTC or an offset such as +01:00"
+            : "use UTC, an offset such as +01:00, or a name such as Europe/Berlin");
+    }
 
     private int? ReadFirstYear() => _given("yearsFrom") switch
     {

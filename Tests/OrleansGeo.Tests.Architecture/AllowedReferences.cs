@@ -76,7 +76,7 @@ public static class AllowedReferences
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Ranges", "Localities", "Schema", "Storage",
             "Sql",
         ],
-        ["Files"] = ["Primitives"],
+        ["Files"] = ["Primitives", "Abstractions"],
         ["Api"] = ["Primitives", "Abstractions", "Security", "Files"],
         ["WebConsole"] = ["Primitives", "Abstractions", "Api"],
         ["Aspire"] = ["Abstractions", "Grains", "Api", "WebConsole"],

@@ -197,13 +197,15 @@ public sealed class ValueTests
     public void Spaces_after_a_value_do_not_hide_its_ambiguity(string type, string value, string option) =>
         Assert.Equal(option, Sample.Refusal(FileOf(value + new string(' ', 1_000)), $"id:int64,v:{type}").Option);
 
-    [Fact]
-    public void Local_times_that_clocks_skip_or_repeat_fail()
+    [Theory]
+    [InlineData("Europe/Berlin", "2024-01-01 12:00|2024-07-01 12:00", "2024-01-01T11:00:00Z|2024-07-01T10:00:00Z")]
+    [InlineData("Europe/Berlin", "2024-03-31 02:30|2024-10-27 02:30|0001-01-01 00:00", "?|?|?")]
+    [InlineData("America/Santiago", "2040-09-01 00:30|2040-09-02 00:30|2040-04-07 23:30", "2040-09-01T04:30:00Z|?|?")]
+    [InlineData("Asia/Jerusalem", "2040-03-22 02:30|2040-03-23 02:30", "2040-03-22T00:30:00Z|?")]
+    public void Local_times_that_clocks_skip_or_repeat_fail(string zone, string times, string instants)
     {
-        Assert.SkipUnless(TimeZoneInfo.TryFindSystemTimeZoneById("Europe/Berlin", out _), "the system has no time zones");
-        Assert.Equal(
-            "2024-01-01T11:00:00Z|2024-07-01T10:00:00Z|?|?",
-            Read("timestamp", "2024-01-01 12:00|2024-07-01 12:00|2024-03-31 02:30|2024-10-27 02:30", "timeZone=Europe/Berlin"));
+        Assert.SkipUnless(Directory.Exists("/usr/share/zoneinfo"), "the system has no time zones");
+        Assert.Equal(instants, Read("timestamp", times, $"timeZone={zone}"));
     }
 
     private static string FileOf(string values) => "id;v\n" + string.Concat(values.Split('|').Select(static value => $"1;{value}\n"));

@@ -276,16 +276,33 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
             return JoinWithoutZone(text, date, time, parts.Offset, ref why);
         }
 
-        var offsets = parts.Offset is { } offset ? [offset] : TimeText.OffsetsOf(options.TimeZone!, date, time);
-        why = offsets switch
+        return parts.Offset is { } offset ? $"{date}T{time}{offset}" : JoinInZone(text, $"{date}T{time}", options.TimeZone!, ref why);
+    }
+
+    // An offset of local mean time has seconds, which RFC 3339 cannot write. So the result is in UTC.
+    private static string? JoinInZone(string text, string local, FileZone zone, ref string why)
+    {
+        if (!DatumTime.TryParseDateTime(local, out var parsed))
         {
-            [] => $"{DatumText.Quote(text)} does not exist in {options.TimeZone!.Id}, whose clocks skip this time",
-            [var one, var other] =>
-                $"{DatumText.Quote(text)} can be {date}T{time}{one} or {date}T{time}{other}, because clocks repeat this time; "
-                + "write the offset",
-            _ => "",
-        };
-        return $"{date}T{time}{offsets.FirstOrDefault()}";
+            return null;
+        }
+
+        var (seconds, nanos) = parsed.AsDateTime();
+        switch (zone.InstantsAt(seconds))
+        {
+            case []:
+                why = $"{DatumText.Quote(text)} does not exist in {zone.Name}, whose clocks skip this time";
+                return null;
+            case [var one, var other]:
+                why = $"{DatumText.Quote(text)} can be {DatumTime.Format(one, nanos)} or {DatumTime.Format(other, nanos)}, because clocks "
+                    + "repeat this time; write the offset";
+                return null;
+            case [>= Datum.UnixSecondsMin and <= Datum.UnixSecondsMax and var instant]:
+                return DatumTime.Format(instant, nanos);
+            default:
+                why = $"{DatumText.Quote(text)} in {zone.Name} is not between the years 1 and 9999 in UTC";
+                return null;
+        }
     }
 
     private string? JoinWithoutZone(string text, string date, string time, string? offset, ref string why)
@@ -297,7 +314,7 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
             return null;
         }
 
-        if ((offset is null ? (date, time) : TimeText.ToZone(options.TimeZone!, date, time, offset)) is not var (localDate, localTime))
+        if ((offset is null ? (date, time) : options.TimeZone!.ToLocal(date, time, offset)) is not var (localDate, localTime))
         {
             return null;
         }

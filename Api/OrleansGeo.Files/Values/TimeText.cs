@@ -89,44 +89,6 @@ internal static partial class TimeText
             && DatumTime.TryParseDateTime($"1970-01-01T{time}", out var read) ? read.AsDateTime() : null;
     }
 
-    /// <summary>Returns the date and the time that the clocks of a zone show at a time with an offset; null if there are none.</summary>
-    public static (string Date, string Time)? ToZone(TimeZoneInfo zone, string date, string time, string offset)
-    {
-        if (!DatumTime.TryParse($"{date}T{time}{offset}", out var instant))
-        {
-            return null;
-        }
-
-        var (seconds, nanos) = instant.AsTimestamp();
-        seconds += (long)zone.GetUtcOffset(DateTimeOffset.FromUnixTimeSeconds(seconds)).TotalSeconds;
-        return seconds is >= Datum.UnixSecondsMin and <= Datum.UnixSecondsMax
-            && DatumTime.FormatDateTime(seconds, nanos).Split('T') is [var localDate, var localTime] ? (localDate, localTime) : null;
-    }
-
-    /// <summary>
-    /// Returns a time zone by its name or offset; null if there is none. In a query, a plus sign may have become a space.
-    /// </summary>
-    public static TimeZoneInfo? FindZone(string name)
-    {
-        if (name is ['+' or '-' or ' ', .. var rest]
-            && TimeSpan.TryParseExact(rest, @"hh\:mm", CultureInfo.InvariantCulture, out var offset))
-        {
-            return offset.TotalHours > 14 ? null : TimeZoneInfo.CreateCustomTimeZone(name, name[0] == '-' ? -offset : offset, name, name);
-        }
-
-        return ZoneName().IsMatch(name) && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
-    }
-
-    /// <summary>Returns the offsets that a zone has at a local time: none if its clocks skip the time, and two if they repeat it.</summary>
-    public static string[] OffsetsOf(TimeZoneInfo zone, string date, string time)
-    {
-        var local = DateTime.ParseExact($"{date} {time[..Midnight.Length]}", "yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
-        TimeSpan[] offsets = zone.IsInvalidTime(local) ? []
-            : zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local)
-            : [zone.GetUtcOffset(local)];
-        return Array.ConvertAll(offsets, static offset => $"{(offset < TimeSpan.Zero ? '-' : '+')}{offset:hh\\:mm}");
-    }
-
     private static int Number(Group digits) => digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
 
     private static int MonthOf(string name) =>
@@ -164,8 +126,4 @@ internal static partial class TimeText
         \s*$
         """, RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
     private static partial Regex DateAndTime();
-
-    // The system reads a zone from the file of this name.
-    [GeneratedRegex("^[A-Za-z][A-Za-z0-9_+/-]{0,63}$")]
-    private static partial Regex ZoneName();
 }

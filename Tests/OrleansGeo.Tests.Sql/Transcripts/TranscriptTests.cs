@@ -1,3 +1,4 @@
+using OrleansGeo.Sql;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Tests.Sql.Execution;
 

@@ -1,4 +1,4 @@
-using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Tests.Sql.Values;
 

@@ -1,4 +1,4 @@
-using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Tests.Sql.Values;
 
@@ -21,7 +21,7 @@ public sealed class ZoneRulesTests
     [Fact]
     public void A_node_without_the_tz_database_refuses_named_zones()
     {
-        var zones = new SystemTimeZones(Path.Combine(AppContext.BaseDirectory, "no-zones"));
+        var zones = new SystemTimeZones(new(Path.Combine(AppContext.BaseDirectory, "no-zones")));
         Assert.Equal(SqlStates.FeatureNotSupported, Assert.Throws<SqlException>(() => zones.Find("Europe/Berlin")).State);
     }
 }

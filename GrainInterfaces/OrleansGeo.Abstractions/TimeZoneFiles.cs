@@ -1,22 +1,21 @@
-namespace OrleansGeo.Sql.Execution;
+namespace OrleansGeo;
 
 /// <summary>
-/// The time zones of the operating system's tz database, by their names in any case. Each file is read once. A name from a statement is
+/// The time zones of the operating system's tz database, by their names in any case. Each file is read once. A name from a user is
 /// only looked up in the list of files, and never becomes a path.
 /// </summary>
-internal sealed class SystemTimeZones : ITimeZones
+internal sealed class TimeZoneFiles
 {
     private readonly Lazy<Dictionary<string, Lazy<ZoneRules?>>> _zones;
 
-    public SystemTimeZones(string folder) => _zones = new(() => List(folder));
+    public TimeZoneFiles(string folder) => _zones = new(() => List(folder));
 
-    public static SystemTimeZones Instance { get; } = new(Environment.GetEnvironmentVariable("TZDIR") ?? "/usr/share/zoneinfo");
+    public static TimeZoneFiles OfSystem { get; } = new(Environment.GetEnvironmentVariable("TZDIR") ?? "/usr/share/zoneinfo");
 
+    /// <summary>True if the system has no tz database.</summary>
     public bool IsEmpty => _zones.Value.Count == 0;
 
-    public ZoneRules? Find(string name) => IsEmpty
-        ? throw SqlException.Unsupported("a named time zone on a node without the tz database (the package tzdata)")
-        : _zones.Value.GetValueOrDefault(name)?.Value;
+    public ZoneRules? Find(string name) => _zones.Value.GetValueOrDefault(name)?.Value;
 
     private static Dictionary<string, Lazy<ZoneRules?>> List(string folder)
     {

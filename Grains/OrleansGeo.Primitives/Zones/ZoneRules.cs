@@ -1,16 +1,17 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace OrleansGeo.Expressions;
+namespace OrleansGeo.Primitives;
 
 /// <summary>A time in which a zone has one offset east of Greenwich, and one abbreviation.</summary>
-internal readonly record struct ZonePeriod(int OffsetSeconds, string Abbreviation);
+public readonly record struct ZonePeriod(int OffsetSeconds, string Abbreviation);
 
 /// <summary>
-/// The offsets of one time zone, from a file of the tz database (RFC 9636). <see cref="TimeZoneInfo"/> does not serve: it rounds offsets to
-/// minutes, and misplaces recurring changes whose time is not between 0:00 and 24:00, such as those of Santiago and Jerusalem.
+/// The offsets of one time zone, from a file of the tz database (RFC 9636). SQL and imports both use it, so they get the same instants.
+/// <see cref="TimeZoneInfo"/> is not exact enough: it rounds offsets to minutes, and misplaces recurring changes whose time is not between
+/// 0:00 and 24:00, such as those of Santiago and Jerusalem.
 /// </summary>
-internal sealed class ZoneRules
+public sealed class ZoneRules
 {
     private const int HeaderBytes = 44;
     private const int TypeBytes = 6;
@@ -35,7 +36,7 @@ internal sealed class ZoneRules
 
     /// <summary>Returns null unless the text is a rule of POSIX.</summary>
     public static ZoneRules? OfPosix(string text) =>
-        text.Length <= TimeScanner.LengthMax && text.ToUpperInvariant() is var name && PosixZone.Read(name) is { } rule
+        text.Length <= PosixZone.LengthMax && text.ToUpperInvariant() is var name && PosixZone.Read(name) is { } rule
             ? new(name, [], [rule.Standard], rule)
             : null;
 
@@ -72,6 +73,7 @@ internal sealed class ZoneRules
             : null;
     }
 
+    /// <summary>Returns the offset and the abbreviation at an instant.</summary>
     public ZonePeriod PeriodAt(long unixSeconds) => ChangesUntil(unixSeconds) is var passed && passed == _changes.Length
         && _recurrence is not null ? _recurrence.PeriodAt(unixSeconds) : _periods[passed];
 
