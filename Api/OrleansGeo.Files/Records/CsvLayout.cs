@@ -79,6 +79,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
                 + $"add {options.Spell("header", $"{FirstLine}")}", "no-header");
         }
 
+        RefuseTableAbove(sample, at);
         var header = sample.Records[at];
         var above = sample.Records.FindIndex(0, at, record => !CsvSample.IsComment(record)
             && (at > TitleLinesMax || !CanBeTitle(record, header) || (CountNames(record) > 1 && CountNames(record) == record.CountValues())
@@ -95,6 +96,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         var clear = tabular.Where(sample => FindDoubtfulTitle(sample) < 0).ToArray();
         if (clear.Length == 0 && tabular is [var doubtful, ..])
         {
+            RefuseTableAbove(doubtful, FindFullRecord(doubtful));
             throw TwoHeaders(doubtful, FindDoubtfulTitle(doubtful), FindFullRecord(doubtful));
         }
 
@@ -109,6 +111,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
             throw chosen.Error ?? FileRefusedException.Unreadable(FirstLine, "no line has column names", "no-header");
         }
 
+        RefuseTableAbove(chosen, options.Header is null ? Math.Max(at, chosen.FindNextTable(at)) : at);
         if (options.Header is null && chosen.FindSecondHeader(at) is >= 0 and var second)
         {
             throw TwoHeaders(chosen, at, second);
@@ -173,13 +176,13 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
 
         // A header can be a comment too. But in a sentence, a space follows each comma.
         bool IsProse(FileRecord comment) => comment.Cells[0].Text!.StartsWith("# ", StringComparison.Ordinal)
-            && (comment.CountValues() == 1 || (IsPadded(comment) && !IsPadded(header)));
+            && (comment.CountValues() == 1 || (CsvSample.IsPadded(comment) && !CsvSample.IsPadded(header)));
     }
 
     private CsvLayout Layout(CsvSample sample, int at)
     {
         var (header, dialect) = (sample.Records[at], sample.Dialect);
-        if (dialect.Delimiter != '\t' && IsPadded(header))
+        if (dialect.Delimiter != '\t' && CsvSample.IsPadded(header))
         {
             dialect = dialect with { IsPadded = true };
             header = CsvRecords.Read(new StringReader(head), dialect, header.Line, new()).First();
@@ -188,6 +191,21 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         return header.Error is null
             ? new(dialect, header, header.NextLine, at > 0 ? sample.Records[0].FirstValue.Text ?? "" : null)
             : throw FileRefusedException.Unreadable(header.Line, header.Error);
+    }
+
+    private void RefuseTableAbove(CsvSample sample, int at)
+    {
+        if (sample.FindTableAbove(at) is not var (first, last))
+        {
+            return;
+        }
+
+        var (upper, lastLine, lower) = (sample.Records[first], sample.Records[last].NextLine - 1, sample.Records[at].Line);
+        throw FileRefusedException.Ambiguous(
+            upper.Line, null, sample.TextOf(upper), "header",
+            ($"the header of the table that ends in line {lastLine}",
+                $"{options.Spell("header", $"{upper.Line}")} and {options.Spell("lastLine", $"{lastLine}")},"),
+            ($"a part of the text above the header in line {lower}", options.Spell("header", $"{lower}")));
     }
 
     private FileRefusedException TwoHeaders(CsvSample sample, int upper, int lower)
@@ -211,9 +229,6 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
     // A file with one column shows its delimiter only if its lines end with one.
     private static CsvSample? FindWithEmptyName(CsvSample[] samples) => Array.Find(samples, static sample =>
         sample.Records.Find(static record => !CsvSample.IsComment(record)).Cells is [_, .., { Text: null }]);
-
-    private static bool IsPadded(FileRecord record) => record.Cells.Skip(1).Where(static cell => cell.Text is not null).ToArray()
-        is [_, ..] later && later.All(static cell => cell is { Kind: CellKind.Plain, Text: [' ', ..] });
 
     // A title is shorter than the header. If it has several cells, the first is a label, as in "Date,2024-05-01".
     private static bool CanBeTitle(FileRecord record, FileRecord header) => record.CountValues() is var count

@@ -38,18 +38,21 @@ internal sealed class CsvSample
     /// <summary>Whether a record begins with <c>#</c>. A cell with only this sign is the name of a column of row numbers.</summary>
     public static bool IsComment(FileRecord record) => record.Cells is [{ Text: ['#', _, ..] }, ..] or [{ Text: "#" }];
 
+    /// <summary>Whether a space follows each delimiter of a record, as in a sentence.</summary>
+    public static bool IsPadded(FileRecord record) => record.Cells.Skip(1).Where(static cell => cell.Text is not null).ToArray()
+        is [_, ..] later && later.All(static cell => cell is { Kind: CellKind.Plain, Text: [' ', ..] });
+
     public string TextOf(FileRecord record) => string.Join(Dialect.Delimiter, record.Cells.Select(static cell => cell.Text));
 
     /// <summary>
     /// Whether a record looks like the rows below it: one of its cells is a value, occurs again in its column, or has the form of the
-    /// texts there.
+    /// texts there. Years and dates that are <see cref="PeriodNames">names</see> do not count.
     /// </summary>
     public bool LooksLikeRow(int at)
     {
-        var first = Records[at];
-        var below = Records.Skip(at + 1).Where(record => record.Cells.Length == first.Cells.Length && TextOf(record) != TextOf(first))
-            .Select(static record => record.Cells).ToArray();
-        return first.Cells.Any(cell => cell.Text is { } text && (TextForms.IsValue(text)
+        var below = RowsBelow(at);
+        var names = PeriodNames.Find(Records[at].Cells, below);
+        return Records[at].Cells.Any(cell => cell.Text is { } text && !names.Contains(cell.Field) && (TextForms.IsValue(text)
             || (cell.HasText && below.Any(row => row[cell.Field] == cell))
             || HasFormOf(text, [.. below.Select(row => row[cell.Field].Text).OfType<string>()])));
     }
@@ -66,19 +69,54 @@ internal sealed class CsvSample
     {
         var header = Records[at];
         return Enumerable.Range(at + 1, Math.Clamp(Records.Count - at - 3, 0, HeaderRowsMax))
-            .TakeWhile(other => !Records[other].Cells.Any(IsValue)).LastOrDefault(IsHeader, -1);
+            .TakeWhile(HasOnlyNames).LastOrDefault(IsHeader, -1);
 
         bool IsHeader(int other)
         {
             var below = Records.Skip(other + 1).Where(record => record.CountValues() > 1).Take(HeaderRowsMax).ToArray();
             var aboveValues = Records[other].Cells
-                .Where(cell => cell.HasText && below.Length > 1 && below.All(row => IsValue(row.Cells.ElementAtOrDefault(cell.Field))))
+                .Where(cell => cell.HasText && below.Length > 1
+                    && below.All(row => TextForms.IsValue(row.Cells.ElementAtOrDefault(cell.Field))))
                 .ToArray();
             return aboveValues.DistinctBy(static cell => cell.Text).Count() > 1
                 || aboveValues.Any(cell => cell.Field > 0 && !header.Cells.ElementAtOrDefault(cell.Field).HasText);
         }
+    }
 
-        static bool IsValue(Cell cell) => cell.HasText && TextForms.IsValue(cell.Text!.Trim());
+    /// <summary>
+    /// Returns the position of the header of a wider table below the one at a position; -1 if there is none. An empty line precedes it.
+    /// </summary>
+    public int FindNextTable(int at)
+    {
+        var width = Records[at].CountValues();
+        var next = Records.FindIndex(at + 1, record => !IsComment(record) && record.CountValues() > width);
+        return next > at + 1 && next < Records.Count - 1 && Records[next - 1].NextLine < Records[next].Line && HasOnlyNames(next)
+            ? next
+            : -1;
+    }
+
+    /// <summary>
+    /// Returns the positions of the first and the last record of a table above a header; null if there is none. A table has two records
+    /// with several cells, or two numbers or dates in one column. Sentences, and labels such as "Source:", make no table.
+    /// </summary>
+    public (int First, int Last)? FindTableAbove(int header)
+    {
+        for (var first = 0; first < header; first++)
+        {
+            var isWide = IsRowOfCells(Records[first]);
+            var rows = Records[(first + 1)..header].TakeWhile(isWide ? IsRowOfCells : IsLoneValue).Count();
+            if (rows >= (isWide ? 1 : 2))
+            {
+                return (first, first + rows);
+            }
+        }
+
+        return null;
+
+        bool IsRowOfCells(FileRecord record) => !IsComment(record) && record.CountValues() > 1
+            && !record.FirstValue.Text!.TrimEnd().EndsWith(':') && (!IsPadded(record) || IsPadded(Records[header]));
+
+        static bool IsLoneValue(FileRecord record) => record.CountValues() == 1 && TextForms.IsValue(record.FirstValue);
     }
 
     /// <summary>Returns a sign that divides the lines of a file with one column alike; null if there is none.</summary>
@@ -96,6 +134,15 @@ internal sealed class CsvSample
 
         static bool AreMost(int[] counts) => 10 * counts.Count(count => count == counts[0]) >= 9 * counts.Length;
     }
+
+    private Cell[][] RowsBelow(int at) =>
+    [
+        .. Records.Skip(at + 1).Where(record => record.Cells.Length == Records[at].Cells.Length && TextOf(record) != TextOf(Records[at]))
+            .Select(static record => record.Cells),
+    ];
+
+    private bool HasOnlyNames(int at) =>
+        !Records[at].Cells.Any(TextForms.IsValue) || PeriodNames.Find(Records[at].Cells, RowsBelow(at)).Length > 0;
 
     // Names and sentences have spaces too. So the lines must have as many words as the first one and a number, or several numbers.
     private static bool IsDividedBySpaces(string[] lines)

@@ -28,6 +28,9 @@ internal static partial class TextForms
     public static bool IsValue(string text) => NumberText.Read(text).Possible != Reading.None || TimeText.Read(text) is not null
         || Guid.TryParse(text, out _) || (text.Length <= ColumnNames.CharsMax && Address().IsMatch(text));
 
+    /// <inheritdoc cref="IsValue(string)"/>
+    public static bool IsValue(Cell cell) => cell.HasText && IsValue(cell.Text!.Trim());
+
     [GeneratedRegex("""
         \b(?: (?:sub)?tota(?:l|al|le|les|ls|lt|ux) | sum(?:me|ma|a)? | zwischensumme | overall | all | ensemble | razem | celkem | összesen
             | yhteensä | toplam | итого | всего )\b
