@@ -132,7 +132,8 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         var mayBeOutdated = statement is { Description.IsFetch: true } && portal is not null && message is FrontendMessage.Describe;
         return (statement is { Description: null } || mayBeOutdated) && message switch
         {
-            FrontendMessage.Parse => !statement!.IsExecuted,
+            // A named statement must not be kept if it has a mistake, and the error of its execution would not tell whether it has one.
+            FrontendMessage.Parse => !statement!.IsExecuted || statement.Name.Length > 0,
             FrontendMessage.Bind => portal!.NeedsTypes(),
             FrontendMessage.Describe => portal is null || (portal.Results is null && !IsExecutedNext(index)),
             _ => false,

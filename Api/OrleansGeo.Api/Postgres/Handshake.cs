@@ -14,7 +14,12 @@ internal sealed class Handshake(PostgresTransport transport, Func<SslServerAuthe
     /// <summary>Answers requests for encryption. Returns the packet that follows them, or null if the client has left.</summary>
     public async Task<StartupPacket?> NegotiateAsync()
     {
-        var (mayAskForTls, mayAskForGss) = (true, true);
+        if (!await transport.Reader.FillAsync(deadline) || (transport.Reader.IsAtTlsHandshake && !await EncryptDirectlyAsync()))
+        {
+            return null;
+        }
+
+        var (mayAskForTls, mayAskForGss) = (!transport.IsEncrypted, !transport.IsEncrypted);
         while (true)
         {
             switch (transport.Reader.ReadStartup())
@@ -81,6 +86,24 @@ internal sealed class Handshake(PostgresTransport transport, Func<SslServerAuthe
                     throw new ConnectionEndedException(PostgresError.ProtocolViolation, "expected a password");
             }
         }
+    }
+
+    // Returns false if the port has no certificate. It then sends nothing, because the client would read an error as a record of TLS.
+    private async Task<bool> EncryptDirectlyAsync()
+    {
+        if (tls is null)
+        {
+            return false;
+        }
+
+        // As in PostgreSQL. Otherwise the connection of another protocol, such as HTTPS, could be directed to this port.
+        await transport.EncryptAsync(tls(), deadline);
+        if (!transport.HasNamedProtocol)
+        {
+            throw new ConnectionEndedException(PostgresError.ProtocolViolation, "a direct TLS connection needs the ALPN name postgresql");
+        }
+
+        return true;
     }
 
     private ValueTask AnswerAsync(char answer)

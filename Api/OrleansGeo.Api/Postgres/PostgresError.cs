@@ -9,6 +9,7 @@ internal static class PostgresError
     public const string ProtocolViolation = "08P01";
     public const string FeatureNotSupported = "0A000";
     public const string InvalidCharacter = "22021";
+    public const string InvalidParameterValue = "22023";
     public const string InFailedTransaction = "25P02";
     public const string UndefinedStatement = "26000";
     public const string InvalidAuthorization = "28000";
@@ -45,7 +46,7 @@ internal static class PostgresError
         GeoErrorKind.DeadlineExceeded => QueryCanceled,
         GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable => CannotConnectNow,
         GeoErrorKind.OutcomeUnknown or GeoErrorKind.IdempotencyInFlight => OutcomeUnknown,
-        _ => "22023",
+        _ => InvalidParameterValue,
     };
 }
 

@@ -12,6 +12,8 @@ internal sealed class PostgresTransport(IDuplexPipe plain, CancellationToken aba
     // The size of a record of TLS.
     private const int BufferBytes = 16 << 10;
 
+    private static readonly SslApplicationProtocol s_protocol = new("postgresql");
+
     private SslStream? _tls;
     private PipeReader? _tlsInput;
 
@@ -21,10 +23,14 @@ internal sealed class PostgresTransport(IDuplexPipe plain, CancellationToken aba
 
     public bool IsEncrypted => _tlsInput is not null;
 
+    /// <summary>True if the client has named PostgreSQL's protocol in the handshake of TLS (ALPN).</summary>
+    public bool HasNamedProtocol => _tls?.NegotiatedApplicationProtocol == s_protocol;
+
     /// <summary>Changes to TLS. Bytes that arrived before are read by the handshake, so they never count as encrypted.</summary>
     public async Task EncryptAsync(SslServerAuthenticationOptions options, CancellationToken cancellation)
     {
         Reader.Release();
+        options.ApplicationProtocols = [s_protocol];
         _tls = new(new DuplexStream(plain));
         await _tls.AuthenticateAsServerAsync(options, cancellation);
         _tlsInput = PipeReader.Create(_tls, new(bufferSize: BufferBytes, leaveOpen: true, useZeroByteReads: true));

@@ -36,7 +36,7 @@ internal sealed class PreparedStatement(string name, string text, ImmutableArray
     /// <summary>The types of the columns as they were first found, with which the client decodes all later rows.</summary>
     public ImmutableArray<int> ResultTypes { get; private set; } = [];
 
-    /// <summary>True once an Execute has named it. Then its execution finds mistakes in the text, and Parse need not.</summary>
+    /// <summary>True once an Execute has named it. Its execution then finds the mistakes in its text.</summary>
     public bool IsExecuted { get; set; }
 
     /// <summary>The approximate memory of its description and result types.</summary>

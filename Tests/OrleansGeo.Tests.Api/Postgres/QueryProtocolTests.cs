@@ -209,6 +209,24 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
         await ExpectAsync("ERROR 55000, ready E", _client.Execute("p").Sync());
     }
 
+    [Theory]
+    [InlineData("SELEC 1", "42601")]
+    [InlineData("SELECT * FROM nowhere", "42P01")]
+    [InlineData("SELECT nothing", "42703")]
+    [InlineData("SELECT 1; SELECT 2", "42601")]
+    public async Task Named_statement_with_a_mistake_is_not_kept_although_its_Execute_follows(string text, string state)
+    {
+        await ExpectAsync($"ERROR {state}, ready I", _client.Parse(text, "s").Bind("s").Execute().Sync());
+        await ExpectAsync("parsed, bound, row 1, SELECT 1, ready I", _client.Parse("SELECT 1", "s").Bind("s").Execute().Sync());
+    }
+
+    [Fact]
+    public async Task Named_statement_is_kept_if_only_its_execution_fails()
+    {
+        await ExpectAsync("parsed, bound, ERROR 22012, ready I", _client.Parse("SELECT 1 / $1", "s").Bind("s", "", "0").Execute().Sync());
+        await ExpectAsync("bound, row 1, SELECT 1, ready I", _client.Bind("s", "", "1").Execute().Sync());
+    }
+
     [Fact]
     public async Task Messages_after_an_error_neither_create_nor_close_statements()
     {

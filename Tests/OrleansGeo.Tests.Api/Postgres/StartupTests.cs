@@ -47,11 +47,26 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     [InlineData("ok, FATAL 42704", "user", "shop", "nothing", "1")]
     [InlineData("FATAL 28000", "database", "shop")]
     [InlineData("FATAL 42601", "user", "shop", "options", "-x")]
+    [InlineData("FATAL 0A000", "user", "shop", "replication", "database")]
+    [InlineData("FATAL 0A000", "user", "shop", "replication", "on")]
+    [InlineData("FATAL 22023", "user", "shop", "replication", "o")]
     public async Task Wrong_startup_message_is_refused(string answers, params string[] parameters)
     {
         await using var host = await PostgresHost.StartAsync(shop);
         await using var client = await RawClient.OpenAsync(host.Port);
         Assert.Equal($"{answers}, closed", await client.Startup(parameters).ReadAsync());
+    }
+
+    [Theory]
+    [InlineData("false")]
+    [InlineData("OFF")]
+    [InlineData("n")]
+    [InlineData("0")]
+    public async Task Client_may_say_that_it_wants_no_replication(string value)
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await RawClient.OpenAsync(host.Port);
+        Assert.Equal("ok, ready I", await client.Startup("user", "shop", "replication", value).ReadAsync());
     }
 
     [Fact]

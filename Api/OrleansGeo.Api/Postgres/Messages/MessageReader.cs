@@ -30,6 +30,9 @@ internal sealed class MessageReader(PipeReader input)
     /// <summary>True if that message is CopyData.</summary>
     public bool IsCopyData => _type == 'd';
 
+    /// <summary>True if the unread bytes begin a handshake of TLS. The length of a startup packet never begins with this byte.</summary>
+    public bool IsAtTlsHandshake => _buffer.FirstSpan is [0x16, ..];
+
     /// <summary>The encoding of the next texts; null for UTF-8.</summary>
     public ClientEncoding? ClientEncoding { get; set; }
 

@@ -60,10 +60,31 @@ internal abstract record StartupPacket
             body.Refuse("no user name specified in startup packet", PostgresError.InvalidAuthorization);
         }
 
+        if (given.Remove("replication", out var replication))
+        {
+            RefuseReplication(replication, ref body);
+        }
+
         // As in PostgreSQL, a parameter of its own overrides one in the options.
         var settings = ReadOptions(options ?? "", ref body).SetItems(given);
         var stored = QualifiedNames.PartOf(NameLength.Truncate(database is { Length: > 0 } ? database : user ?? ""));
         return new(user ?? "", stored, settings, version, extensions.ToImmutable());
+    }
+
+    // As in PostgreSQL, a boolean may be cut short while it stays unambiguous.
+    private static void RefuseReplication(string value, ref MessageBody body)
+    {
+        if (Means("true") || Means("yes") || Means("on", lettersMin: 2) || value is "1" or "database")
+        {
+            body.Refuse("replication connections are not supported; read a change feed instead", PostgresError.FeatureNotSupported);
+        }
+        else if (!(Means("false") || Means("no") || Means("off", lettersMin: 2) || value is "0"))
+        {
+            body.Refuse($"invalid value for parameter \"replication\": {DatumText.Quote(value)}", PostgresError.InvalidParameterValue);
+        }
+
+        bool Means(string word, int lettersMin = 1) =>
+            value.Length >= lettersMin && word.StartsWith(value, StringComparison.OrdinalIgnoreCase);
     }
 
     private static ImmutableSortedDictionary<string, string> ReadOptions(string options, ref MessageBody body)

@@ -106,6 +106,12 @@ public sealed class RawClient(Stream stream) : IAsyncDisposable
     public async Task<RawClient> EncryptAsync(SslClientAuthenticationOptions options)
     {
         Assert.Equal('S', await AskAsync(TlsCode));
+        return await BeginTlsAsync(options);
+    }
+
+    /// <summary>Begins the handshake of TLS without asking for it.</summary>
+    public async Task<RawClient> BeginTlsAsync(SslClientAuthenticationOptions options)
+    {
         var tls = new SslStream(_stream);
         _stream = tls;
         await tls.AuthenticateAsClientAsync(options, Cancellation);
