@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.DataProtection;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using OrleansGeo.Api;
@@ -86,6 +87,7 @@ internal static class SiloProcess
         builder.UseOrleans(silo => Configure(silo, settings, seed));
         StartGate.Add(builder.Services);
         settings.Security.AddTo(builder.Services);
+        RemoveKeyRing(builder.Services);
         var app = builder.Build();
         app.Lifetime.ApplicationStarted.Register(hasStarted);
         StartGate.Use(app, settings.Name!);
@@ -97,6 +99,15 @@ internal static class SiloProcess
         }
 
         return app;
+    }
+
+    // Authentication adds ASP.NET Core's Data Protection, whose hosted service writes a key to the home folder, or warns that it
+    // cannot. The node protects nothing with that key: it has no cookies and no forms.
+    private static void RemoveKeyRing(IServiceCollection services)
+    {
+        var loaders = services.Where(static service => service.ServiceType == typeof(IHostedService)
+            && service.ImplementationType?.Assembly == typeof(DataProtectionOptions).Assembly);
+        loaders.ToList().ForEach(loader => services.Remove(loader));
     }
 
     /// <summary>Configures a silo. The settings must have been checked.</summary>
