@@ -26,6 +26,12 @@ internal static class Alternatives
         "extension" => "pg_available_extensions lists those that are built in",
         "point" or "line" or "lseg" or "box" or "path" or "polygon" or "circle" => "store the coordinates in columns of double precision",
         "int4range" or "int8range" or "numrange" or "daterange" or "tsrange" or "tstzrange" => "store the two bounds in columns",
+        "virtual" => "add STORED, and the column is computed at each write",
+        "enforced" => "leave out the constraint, or let it be enforced",
+        "overlaps" or "period" => "store the two bounds in columns, and test them in a trigger",
+        "json_object" or "json_array" or "json_objectagg" or "json_arrayagg" =>
+            "use json_build_object, json_build_array, json_object_agg or json_agg",
+        "json_exists" or "json_query" or "json_value" or "json_table" => "use operators such as -> and ->>, or jsonb_array_elements",
         "search" or "regconfig" => TextSearch,
         _ when word.Contains("tsvector", StringComparison.Ordinal) || word.Contains("tsquery", StringComparison.Ordinal) => TextSearch,
         _ => null,

@@ -50,6 +50,8 @@ internal static class CallParser
     private static CallSyntax ParseCall(TokenCursor tokens, string name, int offset, string? schema = null)
     {
         tokens.Expect("(");
+        if (tokens.Current.Word is "returning" or "select" or "with")
+            RefuseJsonClause(name, offset);
         var call = new CallSyntax(name, [], offset) { Schema = schema };
         if (!call.IsBuiltIn)
             tokens.RoutineCalls.Add(call);
@@ -64,6 +66,8 @@ internal static class CallParser
                 OrderBy = QueryParser.ParseOrderBy(tokens),
             };
         }
+        if (tokens.Current.Kind == TokenKind.Word || tokens.At(":"))
+            RefuseJsonClause(name, offset);
         tokens.Expect(")");
         CheckNames(call.Arguments);
         if (name == MakeInterval.Name && call.IsBuiltIn)
@@ -79,6 +83,14 @@ internal static class CallParser
         if (tokens.Current.Kind == TokenKind.String && TypeNames.FindByShortName(name) is not null)
             throw SqlException.Unsupported("a constant of a type with a schema and modifiers", offset);
         return tokens.Accept("over") ? call with { Over = WindowParser.ParseOver(tokens) } : call;
+    }
+
+    // The functions of SQL/JSON have keywords among their arguments. Without one, the name may be that of an ordinary function.
+    private static void RefuseJsonClause(string name, int offset)
+    {
+        if (name is "json" or "json_array" or "json_arrayagg" or "json_exists" or "json_object" or "json_objectagg" or "json_query"
+            or "json_serialize" or "json_table" or "json_value")
+            throw Alternatives.Refusal($"{name.ToUpperInvariant()} of SQL/JSON", offset);
     }
 
     private static ExpressionSyntax ParseArgument(TokenCursor tokens)

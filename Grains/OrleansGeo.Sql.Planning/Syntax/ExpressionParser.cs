@@ -130,6 +130,8 @@ internal static class ExpressionParser
             case Precedence.Pattern:
                 return ParsePredicate(tokens, left, token);
             case Precedence.TimeZone:
+                if (tokens.At("local"))
+                    throw new SqlException(SqlStates.FeatureNotSupported, "AT LOCAL is not supported; use AT TIME ZONE", token.Offset);
                 tokens.Expect("time", "zone");
                 return new CallSyntax("timezone", [ParseAbove(tokens, precedence), left], token.Offset);
             case Precedence.Collate:
@@ -193,6 +195,7 @@ internal static class ExpressionParser
             "false" => IsTest.False,
             "unknown" => IsTest.Unknown,
             "document" => throw SqlException.Unsupported("IS DOCUMENT", offset),
+            "json" => throw SqlException.Unsupported("IS JSON", offset),
             "normalized" or "nfc" or "nfd" or "nfkc" or "nfkd" => throw SqlException.Unsupported("IS NORMALIZED", offset),
             _ => throw tokens.Unexpected(),
         };

@@ -117,7 +117,7 @@ internal static class FromParser
 
     private static bool AtFunction(TokenCursor tokens) => (tokens.Peek(1).Is("(") && !tokens.At("only") && !tokens.At("("))
         || (tokens.Peek(1).Is(".") && tokens.Peek(3).Is("("))
-        || CallParser.IsValueKeyword(tokens.Current);
+        || CallParser.IsValueKeyword(tokens.Current) || tokens.At("collation", "for");
 
     private static bool AcceptAs(TokenCursor tokens) => !tokens.At("as", "of", "system") && tokens.Accept("as");
 }

@@ -139,9 +139,9 @@ internal sealed class TokenCursor
     }
 
     /// <summary>Does the same for a feature that has one of the <see cref="Alternatives"/>.</summary>
-    public void RefuseWithAlternative(string feature, string word)
+    public void RefuseWithAlternative(string feature, params ReadOnlySpan<string> sequence)
     {
-        if (At(word))
+        if (At(sequence))
             throw Alternatives.Refusal(feature, Offset);
     }
 

@@ -40,6 +40,7 @@ internal static class AccessParser
         _ = !isGrant && tokens.Accept("grant", "option", "for");
         var privileges = tokens.TakeList(ParsePrivilege);
         tokens.Expect("on");
+        tokens.Refuse("a default privilege on large objects", "large", "objects");
         Check(privileges, TakePrivilegesOfAll(tokens), allowsColumns: false);
         SkipRoles(tokens, isGrant);
         return statement;

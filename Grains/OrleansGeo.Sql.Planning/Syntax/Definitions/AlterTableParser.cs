@@ -92,8 +92,14 @@ internal static class AlterTableParser
             ? Unsupported("ALTER TABLE", tokens) : tokens.Unexpected();
     }
 
-    private static TableAction.AlterConstraint ParseAlterConstraint(TokenCursor tokens) =>
-        new(tokens.TakeName(), ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: false).Timing);
+    // ENFORCED alone must not count as a change to the default timing.
+    private static TableAction.AlterConstraint ParseAlterConstraint(TokenCursor tokens)
+    {
+        var name = tokens.TakeName();
+        if (tokens.Current.Word is "enforced" or "inherit" or "no")
+            throw SqlException.Unsupported("ALTER CONSTRAINT with ENFORCED or INHERIT", tokens.Offset);
+        return new(name, ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: false).Timing);
+    }
 
     private static TableAction.SetTriggers? TryParseTriggers(TokenCursor tokens)
     {

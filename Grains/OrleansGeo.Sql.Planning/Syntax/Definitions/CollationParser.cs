@@ -25,6 +25,8 @@ internal static class CollationParser
         var (offset, given) = (tokens.Offset, new Dictionary<string, string>(StringComparer.Ordinal));
         foreach (var (name, value) in tokens.TakeListInParentheses(ParseOption))
         {
+            if (name.Text == "rules")
+                throw SqlException.Unsupported("a collation with rules", name.Offset);
             if (name.Text is not ("provider" or "locale" or "lc_collate" or "lc_ctype" or "deterministic" or "version"))
                 throw new SqlException(SqlStates.SyntaxError, $"collation attribute \"{name.Text}\" not recognized", name.Offset);
             if (!given.TryAdd(name.Text, value))
@@ -39,7 +41,7 @@ internal static class CollationParser
             "icu" when locale is not null =>
                 new(locale, IsTrue(given.GetValueOrDefault("deterministic", "true"), offset), given.GetValueOrDefault("version"), offset),
             "icu" => throw new SqlException(SqlStates.InvalidObjectDefinition, "parameter \"locale\" must be specified", offset),
-            "libc" => throw SqlException.Unsupported("a collation without provider = icu", offset),
+            "libc" or "builtin" => throw SqlException.Unsupported("a collation without provider = icu", offset),
             var other => throw new SqlException(SqlStates.InvalidObjectDefinition, $"unrecognized collation provider: {other}", offset),
         };
     }

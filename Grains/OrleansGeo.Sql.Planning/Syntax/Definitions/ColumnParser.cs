@@ -79,6 +79,7 @@ internal static class ColumnParser
         {
             var isNullable = !tokens.Accept("not");
             tokens.Take();
+            _ = !isNullable && tokens.Accept("no", "inherit");
             return column.IsNullable == !isNullable
                 ? throw Conflict("conflicting NULL/NOT NULL declarations") : column with { IsNullable = isNullable };
         }
@@ -95,7 +96,9 @@ internal static class ColumnParser
         if (!tokens.Accept("generated", "always", "as", "(") && !tokens.Accept("as", "("))
             return column with { Identity = ParseIdentity(tokens) };
         var computed = ParseWritten(tokens, ExpressionParser.Parse);
-        tokens.Expect(")", "stored");
+        tokens.Expect(")");
+        if (!tokens.Accept("stored"))
+            throw Alternatives.Refusal("a virtual generated column", offset);
         return column with { Computed = computed };
     }
 

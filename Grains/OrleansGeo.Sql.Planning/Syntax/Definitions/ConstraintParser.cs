@@ -5,7 +5,7 @@ internal static class ConstraintParser
 {
     public static bool AtTableConstraint(TokenCursor tokens) =>
         tokens.Current.Word is "constraint" or "check" or "unique" or "primary" or "foreign"
-        || tokens.At("exclude", "(") || tokens.At("exclude", "using");
+        || tokens.At("exclude", "(") || tokens.At("exclude", "using") || tokens.At("not", "null");
 
     /// <summary>Parses CONSTRAINT and its name, if they come next.</summary>
     public static Identifier? ParseName(TokenCursor tokens) => tokens.Accept("constraint") ? tokens.TakeName() : null;
@@ -17,6 +17,11 @@ internal static class ConstraintParser
         if (tokens.Accept("foreign", "key"))
             return ParseForeignKey(tokens, name, offset);
         tokens.Refuse("an exclusion constraint", "exclude");
+        if (tokens.At("not", "null"))
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported, "NOT NULL as a table constraint is not supported; use ALTER COLUMN … SET NOT NULL", offset);
+        }
         if (tokens.At("check"))
             return ParseCheck(tokens, name, offset);
         var form = TryParseKeyForm(tokens) ?? throw tokens.Unexpected();
@@ -51,6 +56,13 @@ internal static class ConstraintParser
     public static bool ParseNullsNotDistinct(TokenCursor tokens) =>
         !tokens.Accept("nulls", "distinct") && tokens.Accept("nulls", "not", "distinct");
 
+    /// <summary>Takes ENFORCED, which every constraint is, and refuses NOT ENFORCED.</summary>
+    public static bool AcceptEnforced(TokenCursor tokens)
+    {
+        tokens.RefuseWithAlternative("NOT ENFORCED", "not", "enforced");
+        return tokens.Accept("enforced");
+    }
+
     public static void SkipTablespace(TokenCursor tokens)
     {
         if (!tokens.Accept("tablespace", "pg_default"))
@@ -62,14 +74,15 @@ internal static class ConstraintParser
         tokens.Expect("check", "(");
         var condition = ColumnParser.ParseWritten(tokens, ExpressionParser.Parse);
         tokens.Expect(")");
-        tokens.Accept("no", "inherit");
-        SkipTiming(tokens);
+        do
+            SkipTiming(tokens);
+        while (tokens.Accept("no", "inherit") || AcceptEnforced(tokens));
         return new(name, condition, offset);
     }
 
     private static ForeignKeySyntax ParseForeignKey(TokenCursor tokens, Identifier? name, int offset)
     {
-        var key = ForeignKeyParser.Parse(tokens, name, DefinitionParser.ParseNames(tokens), offset);
+        var key = ForeignKeyParser.Parse(tokens, name, ForeignKeyParser.ParseColumns(tokens), offset);
         var (timing, isUntested) = ForeignKeyParser.ParseAttributes(tokens, mayRepeat: true, mayBeUntested: true);
         return key with { Timing = timing, IsUntested = isUntested };
     }
@@ -88,6 +101,7 @@ internal static class ConstraintParser
     private static IndexColumnSyntax ParseKeyColumn(TokenCursor tokens)
     {
         var name = tokens.TakeName();
+        tokens.RefuseWithAlternative("WITHOUT OVERLAPS", "without", "overlaps");
         _ = tokens.Accept("asc") || tokens.Accept("desc");
         return new(name);
     }

@@ -7,7 +7,7 @@ internal static class ForeignKeyParser
     {
         tokens.Expect("references");
         var table = DefinitionParser.ParseName(tokens);
-        var key = new ForeignKeySyntax(name, columns, table, tokens.At("(") ? DefinitionParser.ParseNames(tokens) : [], offset);
+        var key = new ForeignKeySyntax(name, columns, table, tokens.At("(") ? ParseColumns(tokens) : [], offset);
 
         // With one column, both mean the same.
         if (columns.Length > 1 || !tokens.Accept("match", "full"))
@@ -23,7 +23,15 @@ internal static class ForeignKeyParser
         return key with { OnDelete = onDelete ?? default, OnUpdate = onUpdate ?? default };
     }
 
-    /// <summary>Parses [NOT] DEFERRABLE, INITIALLY and NOT VALID, in any order.</summary>
+    /// <summary>Parses the columns on either side of a foreign key. A column may have the name "period".</summary>
+    public static ImmutableArray<Identifier> ParseColumns(TokenCursor tokens) => tokens.TakeListInParentheses(static t =>
+    {
+        if (Keywords.IsName(t.Peek(1)))
+            t.RefuseWithAlternative("a foreign key with PERIOD", "period");
+        return t.TakeName();
+    });
+
+    /// <summary>Parses [NOT] DEFERRABLE, INITIALLY, ENFORCED and NOT VALID, in any order.</summary>
     /// <param name="tokens">The tokens.</param>
     /// <param name="mayRepeat">Whether a clause may come twice, as it may everywhere but after a column.</param>
     /// <param name="mayBeUntested">Whether NOT VALID is allowed.</param>
@@ -45,7 +53,7 @@ internal static class ForeignKeyParser
                 isDeferrable = Set(isDeferrable, false);
             else if (tokens.Accept("initially"))
                 isDeferred = Set(isDeferred, ParseMode(tokens));
-            else
+            else if (!ConstraintParser.AcceptEnforced(tokens))
                 return (new(isDeferrable ?? isDeferred == true, isDeferred == true), isUntested);
             if (isDeferrable == false && isDeferred == true)
                 throw new SqlException(SqlStates.SyntaxError, "a constraint that is INITIALLY DEFERRED must be DEFERRABLE", offset);
