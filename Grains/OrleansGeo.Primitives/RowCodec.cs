@@ -27,6 +27,9 @@ public static class RowCodec
     [ThreadStatic]
     private static CodecWriter? s_output;
 
+    /// <summary>Returns the first byte of a row.</summary>
+    public static byte FormatOf(bool storesNull) => storesNull ? Version : WithoutNulls;
+
     /// <summary>Returns the bytes of a row. Column ids must be strictly ascending and not negative.</summary>
     public static byte[] Encode(ReadOnlySpan<ColumnValue> columns)
     {
@@ -49,7 +52,7 @@ public static class RowCodec
             hasNulls |= column.IsStored && column.Value.IsNull;
         }
 
-        output.WriteByte(hasNulls ? Version : WithoutNulls);
+        output.WriteByte(FormatOf(hasNulls));
         output.WriteUInt64((ulong)count);
         previous = -1;
         foreach (var column in columns)

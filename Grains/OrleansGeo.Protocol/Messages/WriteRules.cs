@@ -50,7 +50,7 @@ internal static class WriteRules
 
                 return patched.Length > bytesMax ? (null, RefusalReason.TooLarge) : (patched, null);
             case WriteKind.Upsert:
-                var row = RowUpsert.Decode(write.Value).ApplyTo(existing);
+                var row = RowUpsert.Apply(write.Value, existing);
                 return row.Length > bytesMax ? (null, RefusalReason.TooLarge) : (row, null);
             default:
                 return write.Value.IsEmpty ? (null, null)

@@ -18,7 +18,7 @@ internal static class UpsertMapper
         var error = RowMapper.TryMapAs(WriteKind.Put, table, write, requestId, out key, out mapped);
         if (error is null)
         {
-            mapped = new(WriteKind.Upsert, mapped.Key, new RowUpsert(ids, mapped.Value).Encode(), mapped.Precondition);
+            mapped = new(WriteKind.Upsert, mapped.Key, RowUpsert.Encode(ids, mapped.Value.Span), mapped.Precondition);
             return null;
         }
 
@@ -36,8 +36,7 @@ internal static class UpsertMapper
         RowMapper.TryMapAs(WriteKind.Put, table, write, [], out _, out _);
 
     /// <summary>Returns the insert of the row that a mapped upsert would create.</summary>
-    public static KeyWrite InsertOf(KeyWrite upsert) =>
-        upsert with { Kind = WriteKind.Insert, Value = RowUpsert.Decode(upsert.Value).NewRow };
+    public static KeyWrite InsertOf(KeyWrite upsert) => upsert with { Kind = WriteKind.Insert, Value = RowUpsert.NewRowOf(upsert.Value) };
 
     // The generated columns of the new row are those of an existing row too if all other columns are given.
     private static int[] IdsOfChanged(RowLayout layout, RowWrite write)

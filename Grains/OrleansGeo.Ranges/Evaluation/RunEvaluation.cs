@@ -71,7 +71,7 @@ internal sealed class RunEvaluation
             return null;
         }
 
-        return write.Kind == WriteKind.Upsert ? RowUpsert.Decode(write.Value).NewRow : write.Value;
+        return write.Kind == WriteKind.Upsert ? RowUpsert.NewRowOf(write.Value) : write.Value;
     }
 
     // Null if the existing row must stay as it is.

@@ -38,11 +38,14 @@ public sealed class UpsertTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("")]
-    [InlineData(" UNIQUE")]
-    public void Only_a_new_row_fails_without_a_required_column(string index)
+    [InlineData(")")]
+    [InlineData(", UNIQUE (city))")]
+    [InlineData(") LOCALITY REGIONAL BY ROW")]
+    [InlineData("); CREATE TRIGGER g BEFORE INSERT OR UPDATE ON t FOR EACH ROW EXECUTE FUNCTION same()")]
+    public void Only_a_new_row_fails_without_a_required_column(string end)
     {
-        Sql($"CREATE TABLE t (id int PRIMARY KEY, city text{index}, doc jsonb, name text NOT NULL)");
+        Sql("CREATE FUNCTION same() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'");
+        Sql($"CREATE TABLE t (id int PRIMARY KEY, city text, doc jsonb, name text NOT NULL{end}");
         foreach (var (_, send) in Paths())
         {
             Sql("""DELETE FROM t; INSERT INTO t VALUES (1, 'Oslo', '{"a": 1}', 'Ada'), (4, 'Rome', NULL, 'Dan')""");
@@ -56,14 +59,16 @@ public sealed class UpsertTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
-    public void Checks_and_generated_columns_see_the_stored_values()
+    [Theory]
+    [InlineData("")]
+    [InlineData(", UNIQUE (span)")]
+    public void Checks_and_generated_columns_see_the_stored_values(string index)
     {
         Sql("CREATE TABLE t (id int PRIMARY KEY, low int, high int DEFAULT 10, span int GENERATED ALWAYS AS (high - low) STORED, "
-            + "CONSTRAINT ordered CHECK (low <= high))");
+            + $"CONSTRAINT ordered CHECK (low <= high){index})");
         foreach (var (_, send) in Paths())
         {
-            Sql("DELETE FROM t; INSERT INTO t VALUES (1, 0, 100), (2, 0, 2), (3, 0, 100), (6, 0, 1)");
+            Sql("DELETE FROM t; INSERT INTO t VALUES (1, 0, 100), (2, 0, 2), (3, 1, 100), (6, 0, 1)");
             var failures = send(
             [
                 Upsert(1, ("low", 5)), Upsert(2, ("low", 5)), Upsert(3, ("low", 50)), Upsert(4, ("low", 5)), Upsert(5, ("low", 50)),
@@ -209,6 +214,16 @@ public sealed class UpsertTests(ITestOutputHelper output)
                 return _host.Ask(7, store => store.ImportRowsAsync(s_table, writes, Named(), default)).Meta.RoundTrips;
             }
         }
+    }
+
+    [Fact]
+    public void Upsert_drops_the_version_that_SQL_has_stored_with_the_row()
+    {
+        Sql($"CREATE TABLE t ({Columns})");
+        var shown = Sql("INSERT INTO t VALUES (1, 'Oslo', 'Ada') RETURNING xmin");
+        Assert.Equal(shown, Sql("SELECT xmin FROM t"));
+        Import(1, [Upsert(1, ("city", "Rome"))]);
+        Assert.NotEqual(shown, Sql("SELECT xmin FROM t"));
     }
 
     [Fact]

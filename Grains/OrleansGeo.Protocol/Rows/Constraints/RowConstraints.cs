@@ -177,8 +177,10 @@ internal sealed class RowConstraints
         : addition with { AllowsLongSum = _layout.Types[position] is { IsDeclared: true, Storage: DatumType.Decimal } };
 
     /// <summary>True if it depends on the stored row whether a write is allowed, or what it stores.</summary>
-    public bool NeedsStoredRow(RowWrite write) =>
-        !IsEmpty && KeepsColumns(write.Kind) && NeedsStoredRow(ChangesOf(write)) && !UpsertMapper.IsWholeRow(_layout, write);
+    /// <remarks>Only a sum can need the stored row for its type alone.</remarks>
+    public bool NeedsStoredRow(RowWrite write) => !IsEmpty && KeepsColumns(write.Kind)
+        && (write.Kind == WriteKind.Increment || _checks.Length > 0 || Generated is not null)
+        && !UpsertMapper.IsWholeRow(_layout, write) && NeedsStoredRow(ChangesOf(write));
 
     /// <summary>Tests the row that results from a write, and rounds its sums and computes its generated columns.</summary>
     /// <param name="key">The key of the row.</param>
@@ -254,7 +256,7 @@ internal sealed class RowConstraints
         var changes = new Change[_hasLimits.Length];
         if (write.Kind == WriteKind.Upsert)
         {
-            Array.ForEach(RowUpsert.Decode(write.Value).ChangedIds, id => changes[_layout.Table.ColumnIds.IndexOf(id)] = Change.Given);
+            Array.ForEach(RowUpsert.ChangedIdsOf(write.Value.Span), id => changes[_layout.Table.ColumnIds.IndexOf(id)] = Change.Given);
             return WithGenerated(changes);
         }
 
