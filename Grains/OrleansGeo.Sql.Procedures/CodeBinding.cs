@@ -30,6 +30,9 @@ internal sealed class CodeBinding
     /// <summary>True if the code has EXECUTE, whose statements are known only in a call.</summary>
     public bool HasDynamicStatements { get; private set; }
 
+    /// <summary>True if some statements stay unbound.</summary>
+    public bool HasUnknownTypes { get; private set; }
+
     /// <summary>Binds the code of a call.</summary>
     public static CodeBinding Of(BoundRoutine call, ISqlCatalog catalog, EvaluationContext context)
     {
@@ -42,7 +45,9 @@ internal sealed class CodeBinding
 
         frame.DefineImplicit(call);
         var binding = new CodeBinding(frame, catalog, context);
+        var parameters = context.Parameters;
         binding.Bind(code.Body);
+        context.Parameters = parameters;
         return binding;
     }
 
@@ -199,16 +204,20 @@ internal sealed class CodeBinding
     private RecordShape? BindStatement(EmbeddedSql sql)
     {
         Statements.Add(sql.Require()[0]);
-        SqlType[] types = [.. sql.Uses.Select(use => _frame.Read(use).Type)];
-        var isUnknown = Array.Exists(types, static type => type.Kind >= TypeKind.Any || type is { Kind: TypeKind.Record, Shape: null });
-
-        // A sequence that a variable names needs the value.
-        if (sql.Parsed[0] is not QueryStatement query || isUnknown
-            || (types.Length > 0 && query is { TakesValues: true } or { SetsSequences: true } or { ReadsCurrentValues: true }))
+        if ((sql.Parsed[0] as QueryStatement ?? (sql.Parsed[0] as CreateTableAsStatement)?.Query) is not { } query)
         {
             return null;
         }
 
+        SqlType[] types = [.. sql.Uses.Select(use => _frame.Read(use).Type)];
+        if (Array.Exists(types, static type => type.Kind >= TypeKind.Any || type is { Kind: TypeKind.Record, Shape: null }))
+        {
+            HasUnknownTypes = true;
+            return null;
+        }
+
+        // The binder reads the value of a variable that names a sequence.
+        _context.Parameters = new SqlValue[types.Length];
         var bound = Binder.Bind(query, _catalog, types, _context);
         Calls.AddRange(bound.Routines);
         return bound.Columns.IsEmpty ? null : new([.. bound.Columns.Select(static column => new RecordField(column.Name, column.Type))]);

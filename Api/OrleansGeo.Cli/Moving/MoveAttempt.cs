@@ -35,11 +35,13 @@ internal sealed class MoveAttempt
     private readonly SourceWrites _writes;
     private bool _hasNamedWriters;
 
-    private MoveAttempt(Move move, MoveState state, ChangeStream stream, DatabaseConnection source, DatabaseConnection target)
+    private MoveAttempt(
+        Move move, MoveState state, ChangeStream stream, Dictionary<string, uint> oids,
+        DatabaseConnection source, DatabaseConnection target)
     {
         (_move, _state, _source, _target) = (move, state, source, target);
         _follower = new(stream, state, source, target, move.Time);
-        (_transfer, _writes) = (new(move, state, _follower, source, target), new(move, state.Plan));
+        (_transfer, _writes) = (new(move, state, _follower, oids, source, target), new(move, state.Plan));
     }
 
     /// <summary>Returns when the end is proved and recorded. Without <see cref="Move.Finishes"/>, it runs until it is cancelled.</summary>
@@ -48,9 +50,11 @@ internal sealed class MoveAttempt
         await using var source = await move.Source.OpenAsync(cancellation);
         await using var target = await move.Target.OpenAsync(cancellation);
         await move.Slot.ReleaseAsync(source);
-        var followed = state.Followed.Select(static table => table.Source);
+        var oids = (await TableStamps.ReadAsync(source, move.Slot.Publication)).Oids;
+        var followed = state.Followed.Select(static table => table.Source).Where(table => oids.ContainsKey(table.Name))
+            .ToDictionary(table => oids[table.Name]);
         await using var stream = new ChangeStream(await move.Source.OpenReplicationAsync(cancellation), move, followed);
-        var attempt = new MoveAttempt(move, state, stream, source, target);
+        var attempt = new MoveAttempt(move, state, stream, oids, source, target);
         if (state.End is { } end)
         {
             await attempt.ProveAgainAsync(end, cancellation);
@@ -119,9 +123,14 @@ internal sealed class MoveAttempt
         _move.Progress.Activity = () => $"Finishing: {_follower.Lag}";
         var quiet = Task.Delay(s_quietTime, _move.Time, cancellation);
         await _follower.FollowToAsync(null, cancellation);
+        if (!await _transfer.IsVerifiedAsync())
+        {
+            return null;
+        }
+
         var (changes, (digest, calls)) = (_follower.Changes, await _writes.ReadAsync(_source));
-        var copying = CopyUnfollowedAsync(cancellation);
-        await Task.WhenAll(copying, SetSequencesAsync(calls, cancellation), ApplySettingsAsync(cancellation));
+        var (copying, setting) = (CopyUnfollowedAsync(cancellation), ApplySettingsAsync(cancellation));
+        await Task.WhenAll(copying, setting, SetSequencesAsync(calls, cancellation));
         await _follower.FollowToAsync(null, cancellation);
         if (_follower.Changes != changes || await FindUseAsync(digest) is not null)
         {
@@ -143,7 +152,7 @@ internal sealed class MoveAttempt
             throw new NewAttemptException(change);
         }
 
-        await _state.RecordAsync(_target, _state.SetEnd(new(digest, leftOut)));
+        await _state.RecordAsync(_target, _state.SetEnd(new(digest, leftOut, await setting)));
         return _state.End;
     }
 
@@ -205,7 +214,8 @@ internal sealed class MoveAttempt
         return await new MoveVerifier(_move, _state, _target).CompareAsync(tables, cancellation);
     }
 
-    private async Task ApplySettingsAsync(CancellationToken cancellation)
+    // Returns the differences that remain.
+    private async Task<ImmutableArray<Finding>> ApplySettingsAsync(CancellationToken cancellation)
     {
         var settings = await SettingTrial.RunAsync(_move, _move.Target, _state.Plan.SettingNames, cancellation);
         await using var target = await _move.Target.OpenAsync(cancellation);
@@ -213,6 +223,9 @@ internal sealed class MoveAttempt
         await target.ExecuteAsync(settings.Assignments.Append("geo.isolation_levels = postgresql")
             .Select(assignment => $"ALTER DATABASE {QuotedNames.Quote(_move.Target.Name)} SET {assignment}"));
         await _state.CommitAsync(target);
+        await using var source = await _move.Source.OpenAsync(cancellation);
+        var findings = (await SourceFindings.ReadAsync(_move, source)).AddRange(settings.Findings);
+        return findings.RemoveAll(static finding => finding.Kind != FindingKind.Differs);
     }
 
     // Each call waits for a commit, so many connections share them.

@@ -14,16 +14,9 @@ internal static class MoveReport
     public static ImmutableArray<string> ListLeftBehind(MoveState state) => [.. state.Plan.ListLeftBehind(), .. state.End!.LeftOut];
 
     /// <summary>Returns the lines for a move that has ended.</summary>
-    public static async Task<ImmutableArray<string>> MakeAsync(
-        Move move, MoveState state, DatabaseConnection source, CancellationToken cancellation)
+    public static ImmutableArray<string> Make(MoveState state)
     {
-        var settings = await SettingTrial.RunAsync(move, move.Target, state.Plan.SettingNames, cancellation);
-        Finding[] differences =
-        [
-            .. state.Plan.Findings.Where(static finding => finding.Kind == FindingKind.CanFail),
-            .. (await SourceFindings.ReadAsync(move.Source, source)).Concat(settings.Findings)
-                .Where(static finding => finding.Kind == FindingKind.Differs),
-        ];
+        var differences = state.Plan.Findings.Where(static finding => finding.Kind == FindingKind.CanFail).Concat(state.End!.Differences);
         var behind = ListLeftBehind(state);
         return
         [

@@ -13,11 +13,13 @@ namespace OrleansGeo.Cli.Moving;
 /// </summary>
 internal sealed class MoveRun(Move given, TextWriter output)
 {
+    private const string FewerJobs = "Raise that limit, or run the command with a lower --jobs";
+
+    private static readonly TimeSpan s_reminderTime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_lastQueryTime = TimeSpan.FromSeconds(5);
 
     private readonly Guid _command = Guid.NewGuid();
-    private readonly MoveWatch _watch = new();
     private readonly MoveSwitch _switch = new(output);
 
     // Each attempt looks for the source again, because another of its hosts may have become the primary.
@@ -30,6 +32,7 @@ internal sealed class MoveRun(Move given, TextWriter output)
     {
         try
         {
+            await using var guard = new BackgroundWork<bool>(new SourceGuard(() => _move).RunAsync, cancellation);
             await RetryAsync(cancellation);
         }
         finally
@@ -40,16 +43,21 @@ internal sealed class MoveRun(Move given, TextWriter output)
 
     private async Task LeaveSlotAsync()
     {
+        if (!_hasClaimed || _switch.IsComplete)
+        {
+            return;
+        }
+
         using var timeout = new CancellationTokenSource(s_lastQueryTime, _move.Time);
         try
         {
             await using var source = await _move.Source.OpenAsync(timeout.Token);
-            if (!_hasClaimed || !await _move.Slot.ExistsAsync(source))
+            if (!await _move.Slot.ExistsAsync(source))
             {
                 return;
             }
 
-            await _move.Slot.Publication.RemoveKeylessAsync(source);
+            await _move.Slot.Publication.RemoveBlockedAsync(source);
         }
         catch (Exception failed) when (failed is NpgsqlException or SocketException or TimeoutException or OperationCanceledException)
         {
@@ -61,7 +69,7 @@ internal sealed class MoveRun(Move given, TextWriter output)
 
     private async Task RetryAsync(CancellationToken cancellation)
     {
-        for (string? reported = null; ;)
+        for (var (reported, reportedAt) = (default(string), 0L); ;)
         {
             try
             {
@@ -71,9 +79,12 @@ internal sealed class MoveRun(Move given, TextWriter output)
             }
             catch (Exception failed) when (IsTemporary(failed) && !cancellation.IsCancellationRequested)
             {
-                if (MoveFailures.Describe(failed) is var reason && reason != reported)
+                var reason = MoveFailures.Describe(failed);
+                if (reason != reported || _move.Time.GetElapsedTime(reportedAt) > s_reminderTime)
                 {
-                    _move.Progress.Say($"Trying again: {reported = reason}");
+                    var advice = failed is PostgresException { SqlState: PostgresErrorCodes.TooManyConnections } ? $". {FewerJobs}" : "";
+                    _move.Progress.Say($"Trying again: {reason}{advice}");
+                    (reported, reportedAt) = (reason, _move.Time.GetTimestamp());
                 }
 
                 await Task.Delay(failed is NewAttemptException ? s_pause / 10 : s_pause, _move.Time, cancellation);
@@ -87,7 +98,8 @@ internal sealed class MoveRun(Move given, TextWriter output)
 
     private async Task<SourceDatabase> FindSourceAsync(bool isFirst, CancellationToken cancellation)
     {
-        if (isFirst)
+        // The user may stop the source as soon as the address is printed.
+        if (isFirst || _switch.HasPrinted)
         {
             return _move.Source;
         }
@@ -108,19 +120,18 @@ internal sealed class MoveRun(Move given, TextWriter output)
             await BeginAsync(cancellation);
         }
 
-        await using var source = await _move.Source.OpenAsync(cancellation);
         await using var target = await _move.Target.OpenAsync(cancellation);
         var state = await ClaimAsync(target);
 
         // A user who has the address may already write to the target.
         if (!state.IsAnnounced && !_switch.HasPrinted)
         {
-            await PrepareAsync(state, source, target);
+            await PrepareAsync(state, target);
             await TransferAsync(state, cancellation);
             await _switch.AnnounceAsync(_move, state);
         }
 
-        await _switch.CompleteAsync(_move, state, source, target, cancellation);
+        await _switch.CompleteAsync(_move, state, target);
     }
 
     // Returns false if the target has no move.
@@ -207,8 +218,9 @@ internal sealed class MoveRun(Move given, TextWriter output)
     }
 
     // Makes sure that the target can take rows, and that the source has the slot.
-    private async Task PrepareAsync(MoveState state, DatabaseConnection source, DatabaseConnection target)
+    private async Task PrepareAsync(MoveState state, DatabaseConnection target)
     {
+        await using var source = await _move.Source.OpenAsync(target.Cancellation);
         await SourceFindings.RefuseStandbyRoleAsync(_move.Source, source);
         var loss = (await _move.Slot.ReadStatusAsync(source)).Loss;
         if (state.End is not null)
@@ -247,14 +259,14 @@ internal sealed class MoveRun(Move given, TextWriter output)
         // The publication would make the application's updates fail for a table that has lost its key.
         await SchemaCheck.RunAsync(_move, state.Plan, source.Cancellation);
         _move.Progress.Say($"Creating the slot {_move.Slot.Name}. It keeps the source's log until you --finish or --abort this move.");
-        await _move.Slot.CreateAsync(source, state.Followed.Select(static table => table.Source));
+        await _move.Slot.CreateAsync(_move, source, state.Followed.Select(static table => table.Source));
     }
 
     private async Task TransferAsync(MoveState state, CancellationToken cancellation)
     {
         try
         {
-            await _watch.WatchAsync(_move, state, token => MoveAttempt.RunAsync(_move, state, token), cancellation);
+            await MoveWatch.WatchAsync(_move, state, token => MoveAttempt.RunAsync(_move, state, token), cancellation);
         }
         catch (Exception failed)
             when (failed is PostgresException or CommandFailedException or TablesDifferException or RowsRefusedException

@@ -1,3 +1,4 @@
+using Npgsql;
 using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving;
@@ -23,8 +24,7 @@ internal sealed class MoveSwitch(TextWriter output)
         + " Start the application with one of these, and an API key as its password.");
 
     /// <summary>Removes the traces of an announced move, and validates its foreign keys.</summary>
-    public async Task CompleteAsync(
-        Move move, MoveState state, DatabaseConnection source, DatabaseConnection target, CancellationToken cancellation)
+    public async Task CompleteAsync(Move move, MoveState state, DatabaseConnection target)
     {
         if (!HasPrinted)
         {
@@ -32,8 +32,7 @@ internal sealed class MoveSwitch(TextWriter output)
         }
 
         await state.RecordAsync(target, state.SetAnnounced());
-        await move.Slot.DropAsync(source);
-        _report = await MoveReport.MakeAsync(move, state, source, cancellation);
+        _report = [$"The move is finished. {await DropSlotAsync(move, target.Cancellation)}", "", .. MoveReport.Make(state)];
         _areKeysValid = await new SchemaBuilder(move.Progress, target, state).ValidateAsync();
         IsComplete = true;
         await MoveState.DropAsync(target);
@@ -43,11 +42,27 @@ internal sealed class MoveSwitch(TextWriter output)
     /// <summary>Says how the move has ended.</summary>
     public void Conclude(Move move)
     {
-        move.Progress.Say(["The move is finished. Its slot and its publication are removed.", "", .. _report]);
+        move.Progress.Say(_report);
         if (!_areKeysValid)
         {
             throw new CommandFailedException(
                 ExitCodes.Warning, "some foreign keys are not valid", "repair the rows above, and run ALTER TABLE … VALIDATE CONSTRAINT");
+        }
+    }
+
+    // The user may have stopped the source by now. Returns a sentence about the outcome.
+    private static async Task<string> DropSlotAsync(Move move, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var source = await move.Source.OpenAsync(cancellation);
+            await move.Slot.DropAsync(source);
+            return "Its slot and its publication are removed.";
+        }
+        catch (Exception failed) when (failed is NpgsqlException || MoveFailures.IsTemporary(failed))
+        {
+            return $"The source may still have the slot {move.Slot.Name}, which keeps its log: {MoveFailures.Describe(failed)}. "
+                + "Remove it with --abort if the source runs again.";
         }
     }
 

@@ -5,10 +5,10 @@ using OrleansGeo.Cli.Moving.Target;
 namespace OrleansGeo.Cli.Moving;
 
 /// <summary>
-/// Runs beside the work of a move. It shows the progress, warns of a growing log, and fails if the move cannot continue or would harm the
-/// source. A source that shuts down waits for the stream, so the failure of these queries also frees it.
+/// Runs beside an attempt. It shows the progress, and fails if the move cannot continue. A source that shuts down waits for the stream, so
+/// the failure of these queries also frees it.
 /// </summary>
-internal sealed class MoveWatch
+internal static class MoveWatch
 {
     private const int TicksPerCheck = 5;
 
@@ -18,10 +18,9 @@ internal sealed class MoveWatch
     private static readonly TimeSpan s_tick = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_dumpRestMin = TimeSpan.FromSeconds(20);
 
-    private long _warnedBytes;
-
     /// <summary>Runs some work, and cancels it if the move cannot continue.</summary>
-    public async Task<T> WatchAsync<T>(Move move, MoveState state, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
+    public static async Task<T> WatchAsync<T>(
+        Move move, MoveState state, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
         await using var working = new BackgroundWork<T>(work, cancellation);
         await using var dumping = new BackgroundWork<T>(token => WatchSchemaAsync<T>(move, state.Plan, token), cancellation);
@@ -29,8 +28,13 @@ internal sealed class MoveWatch
         await using var target = await move.Target.OpenAsync(cancellation);
         for (var tick = 1; !working.Result.IsCompleted; tick++)
         {
-            var slot = await CheckSourceAsync(move, state.Plan, source);
-            Warn(move, slot);
+            var slot = await move.Slot.ReadStatusAsync(source);
+            if (slot.Loss is { } loss)
+            {
+                throw MoveFailures.SlotLost(move.Slot, loss);
+            }
+
+            await SourceFindings.RefuseStandbyRoleAsync(move.Source, source);
             move.Progress.Show($"{move.Progress.Activity()}; the slot keeps {AmountText.Bytes(slot.KeptBytes)}");
             if (tick % TicksPerCheck == 0)
             {
@@ -43,23 +47,6 @@ internal sealed class MoveWatch
         return await working.Result;
     }
 
-    private static async Task<SlotStatus> CheckSourceAsync(Move move, MovePlan plan, DatabaseConnection source)
-    {
-        var slot = await move.Slot.ReadStatusAsync(source);
-        if (slot.Loss is { } loss)
-        {
-            throw MoveFailures.SlotLost(move.Slot, loss);
-        }
-
-        if (await move.Slot.Publication.RemoveKeylessAsync(source) is [_, ..])
-        {
-            await SchemaCheck.RunAsync(move, plan, source.Cancellation);
-        }
-
-        await SourceFindings.RefuseStandbyRoleAsync(move.Source, source);
-        return slot;
-    }
-
     // It only fails. The end of the move has its own dump, so this one just tells the user early.
     private static async Task<T> WatchSchemaAsync<T>(Move move, MovePlan plan, CancellationToken cancellation)
     {
@@ -69,20 +56,6 @@ internal sealed class MoveWatch
             var began = move.Time.GetTimestamp();
             await SchemaCheck.RunAsync(move, plan, cancellation);
             rest = s_dumpRestMin + (RestsPerDump * move.Time.GetElapsedTime(began));
-        }
-    }
-
-    // SQL cannot tell the free space of a disk. So it warns at a size that the user chooses, and again whenever that has doubled.
-    private void Warn(Move move, SlotStatus slot)
-    {
-        if ((slot.KeptBytes >= move.WarningBytes || slot.KeptBytes > slot.SafeBytes) && slot.KeptBytes >= 2 * _warnedBytes)
-        {
-            _warnedBytes = Math.Max(slot.KeptBytes, 1);
-            move.Progress.Say(
-                $"Warning: the slot keeps {AmountText.Bytes(slot.KeptBytes)} of log on the source's disk. "
-                + (slot.SafeBytes is { } safe
-                    ? $"After another {AmountText.Bytes(Math.Max(safe, 0))}, PostgreSQL invalidates it, and tables are copied again."
-                    : "PostgreSQL stops if that disk is full. Set max_slot_wal_keep_size below its free space, or give up with --abort."));
         }
     }
 }

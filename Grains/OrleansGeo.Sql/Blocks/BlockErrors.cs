@@ -10,9 +10,10 @@ internal static class BlockErrors
         Detail = "the commit was sent, and its outcome is not known; read the rows to find out",
     };
 
-    /// <summary>Adds advice to an error in a transaction that has changed the schema, such as the restore of a dump.</summary>
+    /// <summary>Adds advice if a transaction that has changed the schema, such as the restore of a dump, is too large as a whole.</summary>
     public static GeoError? InDraft(GeoError? error) =>
-        error is not { Kind: GeoErrorKind.TooLarge, Code: not ("key-too-large" or "row-too-large") } ? error : error with
+        error is not { Kind: GeoErrorKind.TooLarge } || (error.Code == SqlErrors.Code && LargeWriteRules.AskedBy(error) is null) ? error
+        : error with
         {
             Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
         };

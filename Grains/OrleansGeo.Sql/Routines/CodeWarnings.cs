@@ -57,13 +57,17 @@ internal sealed class CodeWarnings(DefinitionCatalog catalog, EvaluationContext 
 
     private static IEnumerable<string> ReasonsOf(CodeBinding code)
     {
-        // Code that creates tables may use them afterwards.
         var createsTables = code.HasDynamicStatements || code.Statements.Exists(static one => one is DefinitionStatement);
-        var errors = code.Errors.Where(error => !createsTables || error.State != SqlStates.UndefinedTable)
-            .Concat(code.Statements.Select(CodeRules.RefusalOf).OfType<SqlException>());
-        foreach (var error in errors)
+        foreach (var error in code.Errors.Concat(code.Statements.Select(CodeRules.RefusalOf).OfType<SqlException>()))
         {
-            yield return error.Message;
+            yield return createsTables && error.State == SqlStates.UndefinedTable
+                ? "it may create some of its tables, so the statements that use those were not checked"
+                : error.Message;
+        }
+
+        if (code.HasUnknownTypes && code.Errors is [] && !code.HasDynamicStatements)
+        {
+            yield return "only a call tells the types of some variables, so the statements that use those were not checked";
         }
 
         if (code.Statements.Exists(static one => one is QueryStatement { SettingsUse: not SettingsUse.None }))

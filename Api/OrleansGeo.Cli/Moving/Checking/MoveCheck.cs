@@ -13,7 +13,7 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
     public static async Task<MoveCheck> RunAsync(Move move, CancellationToken cancellation)
     {
         await using var source = await move.Source.OpenAsync(cancellation);
-        var findings = await SourceFindings.ReadAsync(move.Source, source);
+        var findings = await SourceFindings.ReadAsync(move, source);
         if (!move.Source.IsStandby && await move.Slot.ExistsAsync(source))
         {
             throw MoveFailures.Stop(
@@ -72,8 +72,7 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
         var settings = await SettingTrial.RunAsync(move, database, settingNames, source.Cancellation);
 
         var trial = new SchemaTrial(move, target, objects, tables);
-        await target.ExecuteAsync(MoveState.Begin);
-        await trial.CreateAsync(SchemaStage.Tables);
+        await trial.BeginAsync();
         var rows = await UnusualRows.TryAsync(move, trial.Tables, source, target);
         await trial.CreateAsync(SchemaStage.Switch);
         await trial.TryCodeAsync(settings.SearchPath);
@@ -103,10 +102,10 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
     private static async Task<(SourceSchema, ImmutableArray<DumpedObject>, ImmutableArray<SourceTable>)> ReadAsync(
         Move move, DatabaseConnection source, Causes causes)
     {
-        var tables = await SourceTable.ReadAllAsync(source, move.Source.Version);
+        var tables = await SourceTable.ReadAllAsync(source);
         move.Localities?.CheckNames(tables);
         var (schema, objects) = await SourceSchema.ReadAsync(move, source.Cancellation);
-        if (!Describe(tables).SequenceEqual(Describe(await SourceTable.ReadAllAsync(source, move.Source.Version))))
+        if (!Describe(tables).SequenceEqual(Describe(await SourceTable.ReadAllAsync(source))))
         {
             throw MoveFailures.Stop("the tables of the source were changed while they were read", "run the command again");
         }
@@ -144,10 +143,15 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
         "copy the rows that you need into a table of your own, or name it with --leave-out");
 
     // An object that the user leaves out is no obstacle, whatever else is wrong with it.
-    private static ImmutableArray<Finding> LeaveOut(Move move, IEnumerable<Finding> findings) =>
-    [
-        .. from finding in findings
-           let isLeftOut = finding.Kind <= FindingKind.DoesNotArrive && move.LeftOut.Contains(finding.Subject, StringComparer.Ordinal)
-           select isLeftOut ? finding with { Kind = FindingKind.IsLeftOut, Reason = null, Fix = null } : finding,
-    ];
+    private static ImmutableArray<Finding> LeaveOut(Move move, List<Finding> findings)
+    {
+        var objects = findings.Where(static finding => finding.StaysBehind).Select(static finding => finding.Subject);
+        var leftOut = objects.Intersect(move.LeftOut, StringComparer.Ordinal).ToHashSet(StringComparer.Ordinal);
+        return
+        [
+            .. findings.Select(finding => leftOut.Contains(finding.Subject)
+                ? finding with { Kind = FindingKind.IsLeftOut, Reason = null, Fix = null }
+                : finding),
+        ];
+    }
 }

@@ -34,11 +34,32 @@ internal sealed class SchemaTrial(
     public ImmutableArray<string> Sequences =>
         [.. Accepted(DumpedObject.Sequence).Select(static dumped => SqlText.Qualified(dumped.Schema, dumped.Name))];
 
+    /// <summary>Begins the transaction, and tries the objects that exist before the rows.</summary>
+    public async Task BeginAsync()
+    {
+        await target.ExecuteAsync(MoveState.Begin);
+        await CreateAsync(SchemaStage.Tables);
+
+        // A dump breaks a cycle by a view of nulls, whose query follows as a rule. That view must not arrive without its query.
+        var placeholders = (
+            from rule in _missing
+            from view in Accepted("VIEW")
+            where rule.Key is { Kind: "RULE" } && (rule.Key.Schema, rule.Key.Name) == (view.Schema, $"{view.Name} _RETURN")
+            select (View: view, Error: rule.Value)).ToList();
+        if (placeholders is not [])
+        {
+            await target.ExecuteAsync("ROLLBACK");
+            placeholders.ForEach(one => _missing[one.View] = one.Error);
+            _accepted.Clear();
+            await BeginAsync();
+        }
+    }
+
     /// <summary>Tries the objects of a stage.</summary>
     public async Task CreateAsync(SchemaStage stage)
     {
         var planned = SchemaStep.Plan(objects, LocalityOf).Index().Where(one => one.Item.Steps[0].Stage == stage);
-        foreach (var (number, (dumped, steps)) in planned)
+        foreach (var (number, (dumped, steps)) in planned.Where(one => !_missing.ContainsKey(one.Item.Object)))
         {
             move.Progress.Show($"Checking: {number} of {objects.Length} objects");
             if (move.LeftOut.Contains(dumped.Title, StringComparer.Ordinal))

@@ -77,6 +77,9 @@ internal sealed partial record SettingTrial(ImmutableArray<string> Assignments, 
         .. source.OfUsers.Select(static one => new Finding(
             FindingKind.Differs, $"setting {Show(one.Setting)} of the user {one.User}", "OrleansGeo has no settings of single users",
             "let that user's connections send it, as with options=-c NAME=VALUE in the connection string")),
+        .. source.Hidden.Select(static name => new Finding(
+            FindingKind.Differs, $"setting {name}", "the value of the move's user hides that of the server, which is therefore not moved",
+            "look the value up as another user, and give it to the target with ALTER DATABASE … SET")),
         .. source.UserSchemas.Where(_ => path.Value.Contains("$user", StringComparison.Ordinal)).Select(static schema => new Finding(
             FindingKind.Differs, $"schema {schema}", "the search path finds it by the name of the user, which here is that of the API key",
             "give the application's key the name of the schema, or name the schema in ALTER DATABASE … SET search_path")),

@@ -5,6 +5,8 @@ namespace OrleansGeo.Cli.Moving.Checking;
 /// <summary>Finds what matters for a move in the source's server, rights and database.</summary>
 internal static class SourceFindings
 {
+    private const int ConnectionsBesideJobs = 8;
+
     // Each query returns a subject and a reason for each finding.
     private static readonly Rule[] s_ofDatabase =
     [
@@ -48,8 +50,8 @@ internal static class SourceFindings
     ];
 
     /// <summary>Returns what would prevent or interrupt a move, and what would be different after it.</summary>
-    public static Task<ImmutableArray<Finding>> ReadAsync(SourceDatabase database, DatabaseConnection source) =>
-        ApplyAsync([.. OfServer(database), StandbyRole(database), .. s_ofDatabase], source);
+    public static Task<ImmutableArray<Finding>> ReadAsync(Move move, DatabaseConnection source) =>
+        ApplyAsync([.. OfServer(move.Source), StandbyRole(move.Source), Connections(move.Jobs), .. s_ofDatabase], source);
 
     /// <summary>Returns a finding for each owner of tables that pg_dump cannot read.</summary>
     public static Task<ImmutableArray<Finding>> ReadUnreadableAsync(DatabaseConnection source) => ReadOwnersAsync(source, $"""
@@ -125,6 +127,19 @@ internal static class SourceFindings
                     SELECT FROM pg_replication_slots WHERE active_pid = r.pid AND slot_type = 'logical'))
             """),
     ];
+
+    private static Rule Connections(int jobs) => new(FindingKind.Prevents, "raise that limit, or give a lower --jobs", $"""
+        SELECT name, format('a move needs {jobs + ConnectionsBesideJobs} connections, and %s are free', free)
+        FROM pg_roles, pg_database, LATERAL (VALUES
+            ('max_connections', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+                - (SELECT count(*) FROM pg_stat_activity WHERE datname IS NOT NULL AND pid <> pg_backend_pid())),
+            ('the connection limit of the user', nullif(rolconnlimit, -1)
+                - (SELECT count(*) FROM pg_stat_activity WHERE usename = rolname AND pid <> pg_backend_pid())),
+            ('the connection limit of the database', nullif(datconnlimit, -1)
+                - (SELECT count(*) FROM pg_stat_activity a WHERE a.datid = pg_database.oid AND pid <> pg_backend_pid()))) l (name, free)
+        WHERE rolname = session_user AND datname = current_database() AND (NOT rolsuper OR name = 'max_connections')
+            AND free < {jobs + ConnectionsBesideJobs}
+        """);
 
     private static Rule StandbyRole(SourceDatabase database) => new(
         FindingKind.Prevents, database.Service.Set("synchronous_standby_names to the names of the standbys"), $"""

@@ -44,10 +44,9 @@ internal static class UnusualRows
             }
 
             move.Progress.Show($"Checking the rows: {number} of {tables.Length} tables");
-            ImmutableArray<string> fields = [.. table.Stored.Union(table.Columns.Select(static one => one.Name), StringComparer.Ordinal)];
             await using var reading = await move.Source.OpenAsync(source.Cancellation);
-            var lines = reading.ReadLinesAsync($"SELECT {SqlText.Names(fields)} FROM ONLY {table.Sql} WHERE {condition}");
-            findings.AddRange((await new RowTrial(target, table, fields).RunAsync(lines, move.Time)).Select(static row => new Finding(
+            var lines = reading.ReadLinesAsync($"SELECT {SqlText.Names(table.Fields)} FROM ONLY {table.Sql} WHERE {condition}");
+            findings.AddRange((await new RowTrial(target, table, table.Fields).RunAsync(lines, move.Time)).Select(static row => new Finding(
                 FindingKind.Prevents, row.Subject, row.Reason,
                 "change the values on the source, or name the table, its column or its constraint with --leave-out")));
         }

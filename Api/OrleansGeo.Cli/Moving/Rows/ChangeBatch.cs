@@ -13,6 +13,7 @@ internal sealed class ChangeBatch(DatabaseConnection source, DatabaseConnection 
     private const int UnchangedWeight = 64 << 10;
 
     private readonly Dictionary<MovedTable, TableChanges> _pending = [];
+    private readonly HashSet<MovedTable> _doubted = [];
     private long _pendingWeight;
     private bool _hasBegun;
 
@@ -48,7 +49,7 @@ internal sealed class ChangeBatch(DatabaseConnection source, DatabaseConnection 
     public async Task CommitAsync(AppliedTransaction last)
     {
         await WriteAsync();
-        await state.CommitAsync(target, state.SetApplied(last));
+        await state.CommitAsync(target, [state.SetApplied(last), .. _doubted.Select(static table => table.Doubt())]);
     }
 
     private static int WeightOf(string? value) => value is Change.Unchanged ? UnchangedWeight : value?.Length ?? 0;
@@ -64,14 +65,19 @@ internal sealed class ChangeBatch(DatabaseConnection source, DatabaseConnection 
                 await ((KeyedChanges)changes).SkipAsync(table.Remaining.Values, source);
             }
 
-            await WriteAsync(table.Source, changes);
+            var lines = await WriteAsync(table.Source, changes);
+            if (lines.Count > 0 && !await ChangedRows.AreStoredAsync(table.Source, lines, source, target))
+            {
+                _doubted.Add(table);
+            }
         }
 
         _pending.Clear();
         _pendingWeight = 0;
     }
 
-    private async Task WriteAsync(SourceTable table, TableChanges changes)
+    // Returns the inserted lines.
+    private async Task<List<byte[]>> WriteAsync(SourceTable table, TableChanges changes)
     {
         List<byte[]> lines = [];
         try
@@ -81,6 +87,8 @@ internal sealed class ChangeBatch(DatabaseConnection source, DatabaseConnection 
             {
                 await target.WriteRowsAsync(table.CopyTarget, CopyLine.DataOf(lines));
             }
+
+            return lines;
         }
         catch (PostgresException failed) when (MoveFailures.IsAboutRows(failed))
         {

@@ -52,7 +52,6 @@ internal static class KeyRanges
         return found;
     }
 
-    private static string ValuesOf(SourceTable table, string key) => string.Join(", ", CopyLine.Split(key).Zip(
-        table.Key,
-        static (value, column) => $"{SqlText.Literal(value!)}::{column.Type}{(column.Collation is { } named ? $" COLLATE {named}" : "")}"));
+    private static string ValuesOf(SourceTable table, string key) =>
+        string.Join(", ", CopyLine.Split(key).Zip(table.Key, static (value, column) => column.Cast(SqlText.Literal(value!))));
 }

@@ -5,9 +5,10 @@ using OrleansGeo.Cli.Moving.Target;
 
 namespace OrleansGeo.Cli.Moving.Rows;
 
-/// <summary>Compares tables of the source and the target.</summary>
+/// <summary>Compares tables of the source and the target once. Create it when the target has the state that it will compare.</summary>
 internal sealed class MoveVerifier(Move move, MoveState state, DatabaseConnection target)
 {
+    private readonly Dictionary<MovedTable, int> _doubts = state.Tables.ToDictionary(static table => table, static table => table.Doubts);
     private long _rows;
 
     /// <summary>Compares followed tables as they were at one position, while the source is written and the target follows it.</summary>
@@ -36,7 +37,7 @@ internal sealed class MoveVerifier(Move move, MoveState state, DatabaseConnectio
             target,
             from table in state.Tables
             let name = table.Source.Name
-            where equal.ContainsKey(name)
+            where equal.ContainsKey(name) && table.Doubts == _doubts[table]
             select table.Set(new(TablePhase.Verified, stamps.GetValueOrDefault(name), equal[name], move.Time.GetUtcNow())));
         var differing = comparisons.Where(static one => !one.Differences.IsEmpty)
             .OrderBy(static one => one.Table.Name, StringComparer.Ordinal);

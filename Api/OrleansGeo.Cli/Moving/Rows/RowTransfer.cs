@@ -7,7 +7,15 @@ namespace OrleansGeo.Cli.Moving.Rows;
 /// Brings the followed tables to the target. It first applies the stream up to a snapshot, and then copies or compares from that snapshot.
 /// So all rows of the target always belong to one position, and a copy can continue with any later snapshot.
 /// </summary>
-internal sealed class RowTransfer(Move move, MoveState state, ChangeFollower follower, DatabaseConnection source, DatabaseConnection target)
+/// <param name="move">The move.</param>
+/// <param name="state">Its state.</param>
+/// <param name="follower">Applies the stream.</param>
+/// <param name="oids">The numbers by which the stream knows the tables.</param>
+/// <param name="source">A connection to the source.</param>
+/// <param name="target">A connection to the target.</param>
+internal sealed class RowTransfer(
+    Move move, MoveState state, ChangeFollower follower, Dictionary<string, uint> oids,
+    DatabaseConnection source, DatabaseConnection target)
 {
     // A snapshot delays the source's vacuum, and the source keeps its log while the stream waits for the copy.
     private static readonly TimeSpan s_snapshotTime = TimeSpan.FromMinutes(10);
@@ -22,11 +30,11 @@ internal sealed class RowTransfer(Move move, MoveState state, ChangeFollower fol
     public async Task ResumeAsync(CancellationToken cancellation)
     {
         await ReadStampsAsync(cancellation);
-        if (!await follower.ResumeAsync(cancellation) && _tables.Any(static table => table.Progress.Stamp is not null))
+        if (!await follower.ResumeAsync(cancellation) && _tables.Any(static table => table.Progress.Phase != TablePhase.Empty))
         {
             move.Progress.Say("The stream may have a gap: the slot was advanced or replaced, or the source has lost commits. "
                 + "Comparing all tables again.");
-            await state.RecordAsync(target, _tables.Select(static table => table.Set(table.Progress with { Stamp = null })));
+            await DistrustAsync(_tables);
         }
     }
 
@@ -44,15 +52,8 @@ internal sealed class RowTransfer(Move move, MoveState state, ChangeFollower fol
             await ReadStampsAsync(cancellation);
         }
 
-        if (_tables.RemoveAll(table => IsVerified(table, _stamps)) is [_, ..] unverified)
+        if (_tables.RemoveAll(static table => table.Progress.Phase == TablePhase.Verified) is [_, ..] unverified)
         {
-            var again = unverified.RemoveAll(static table => table.Progress is not { Phase: TablePhase.Verified, Stamp: not null });
-            if (!again.IsEmpty)
-            {
-                move.Progress.Say($"Comparing {AmountText.Some(again.Select(static table => table.Source.Name))} again, "
-                    + "after maintenance, a change in the catalog or a failover.");
-            }
-
             await using var snapshot = await FollowToSnapshotAsync(cancellation);
             var verifier = new MoveVerifier(move, state, target);
             await verifier.RecordAsync(await verifier.CompareAsync(unverified, snapshot, follower, cancellation), _stamps);
@@ -63,34 +64,52 @@ internal sealed class RowTransfer(Move move, MoveState state, ChangeFollower fol
     public async Task<bool> IsVerifiedAsync()
     {
         var stamps = await TableStamps.ReadAsync(source, move.Slot.Publication);
-        return _tables.All(table => IsVerified(table, stamps));
+        return _tables.All(table => table.Progress is { Phase: TablePhase.Verified, Stamp: { } stamp } && stamp == stamps[table.Source]);
     }
-
-    private static bool IsVerified(MovedTable table, Dictionary<string, string> stamps) =>
-        table.Progress is { Phase: TablePhase.Verified, Stamp: { } stamp } && stamp == stamps.GetValueOrDefault(table.Source.Name);
 
     private async Task ReadStampsAsync(CancellationToken cancellation)
     {
         var stamps = await TableStamps.ReadAsync(source, move.Slot.Publication);
-        if (_tables.All(table => stamps.TryGetValue(table.Source.Name, out var now) && now == _stamps.GetValueOrDefault(table.Source.Name)))
+        var changed = _tables.RemoveAll(table => stamps[table.Source] is { } now && now == _stamps.GetValueOrDefault(table.Source.Name));
+        if (!changed.IsEmpty)
         {
-            return;
+            await SchemaCheck.RunAsync(move, state.Plan, cancellation);
+            await DistrustChangedAsync(changed);
         }
 
-        await SchemaCheck.RunAsync(move, state.Plan, cancellation);
-        if (_tables.Any(table => !stamps.ContainsKey(table.Source.Name)))
+        if (changed.RemoveAll(table => stamps[table.Source] is not null) is [_, ..] unpublished)
         {
-            await move.Slot.Publication.RepairAsync(source, _tables.Select(static table => table.Source));
+            await move.Slot.Publication.RepairAsync(source, unpublished.Select(static table => table.Source));
             throw new NewAttemptException("the publication lacked changes of some tables, and is repaired");
         }
 
-        _stamps = stamps;
+        if (_tables.Any(table => stamps.Oids[table.Source.Name] != oids.GetValueOrDefault(table.Source.Name)))
+        {
+            throw new NewAttemptException("the source has replaced a table by another of the same name");
+        }
+
+        _stamps = stamps.Texts;
     }
+
+    private Task DistrustChangedAsync(ImmutableArray<MovedTable> tables)
+    {
+        if (tables.RemoveAll(static table => table.Progress.Phase != TablePhase.Verified) is [_, ..] verified)
+        {
+            move.Progress.Say($"Comparing {AmountText.Some(verified.Select(static table => table.Source.Name))} again, "
+                + "after maintenance, a change in the catalog or a failover.");
+        }
+
+        return DistrustAsync(tables);
+    }
+
+    // This is recorded before the stream continues, so that no later attempt relies on these tables.
+    private Task DistrustAsync(ImmutableArray<MovedTable> tables) => state.RecordAsync(
+        target,
+        tables.Where(static table => table.Progress.Stamp is not null).Select(static table => table.Set(new(TablePhase.Copied))));
 
     private async Task<SourceSnapshot> FollowToSnapshotAsync(CancellationToken cancellation)
     {
-        move.Progress.Activity = static () => "Waiting for the open transactions of the source";
-        var snapshot = await SourceSnapshot.TakeAsync(move.Source, cancellation);
+        var snapshot = await OpenTransactions.AwaitAsync(move, SourceSnapshot.TakeAsync(move.Source, cancellation), cancellation);
         try
         {
             move.Progress.Activity = () => $"Catching up: {follower.Lag}";

@@ -22,7 +22,7 @@ internal abstract class TableChanges
     public abstract Task<IEnumerable<string>> DeleteAsync(DatabaseConnection target);
 
     /// <summary>Returns conditions that together name some keys, given as lines. Each fits into a statement.</summary>
-    protected static IEnumerable<string> ConditionsOf(ImmutableArray<SourceColumn> columns, IEnumerable<string> keys)
+    public static IEnumerable<string> ConditionsOf(ImmutableArray<SourceColumn> columns, IEnumerable<string> keys)
     {
         var (values, characters) = (new List<string>(), 0);
         foreach (var key in keys)
@@ -183,7 +183,7 @@ internal sealed class KeylessChanges(SourceTable table) : TableChanges
             throw MoveFailures.LacksChangedRow(table);
         }
 
-        foreach (var condition in ConditionsOf([new(rowId, "uuid", Collation: null, IsGenerated: false, KeyPosition: 0)], found))
+        foreach (var condition in ConditionsOf([new(rowId, "uuid", Collation: null, Generation: null, KeyPosition: 0)], found))
         {
             await target.ExecuteAsync($"DELETE FROM {table.Sql} WHERE {condition}");
         }

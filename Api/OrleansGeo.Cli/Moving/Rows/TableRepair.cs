@@ -16,7 +16,7 @@ internal sealed class TableRepair(Move move, MoveState state, DatabaseConnection
         var tables = state.Tables.RemoveAll(table => !differing.Tables.Contains(table.Source));
         var stamps = await TableStamps.ReadAsync(source, move.Slot.Publication);
         var isExplained = differing.IsExplained || tables.All(table => table.Source.IsFollowed
-            && (table.Progress.Stamp is not { } stamp || stamp != stamps.GetValueOrDefault(table.Source.Name)));
+            && (table.Progress.Stamp is not { } stamp || stamp != stamps[table.Source]));
         await state.RecordAsync(target, tables.SelectMany(static table => table.Reset()));
         return isExplained
             ? new NewAttemptException($"{differing.Message}, so {(tables.Length == 1 ? "that table is" : "these tables are")} copied again")

@@ -16,14 +16,14 @@ internal sealed class ChangeStream : IAsyncDisposable
     private readonly Dictionary<uint, ChangeDecoder?> _decoders = [];
     private readonly LogicalReplicationConnection _connection;
     private readonly Move _move;
-    private readonly Dictionary<(string Schema, string Table), SourceTable> _tables;
+    private readonly IReadOnlyDictionary<uint, SourceTable> _tables;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _reading;
 
-    /// <summary>Begins at the position of the slot. The stream owns the connection.</summary>
-    public ChangeStream(LogicalReplicationConnection connection, Move move, IEnumerable<SourceTable> tables)
+    /// <summary>Begins at the position of the slot, for some tables by their oids. The stream owns the connection.</summary>
+    public ChangeStream(LogicalReplicationConnection connection, Move move, IReadOnlyDictionary<uint, SourceTable> tables)
     {
-        (_connection, _move, _tables) = (connection, move, tables.ToDictionary(static table => (table.Schema, table.Table)));
+        (_connection, _move, _tables) = (connection, move, tables);
         _reading = Task.Run(ReadAsync, CancellationToken.None);
     }
 
@@ -78,7 +78,7 @@ internal sealed class ChangeStream : IAsyncDisposable
                 await PutAsync(new Change.Commit());
                 break;
             case RelationMessage relation:
-                var table = _tables.GetValueOrDefault((relation.Namespace, relation.RelationName));
+                var table = _tables.GetValueOrDefault(relation.RelationId);
                 _decoders[relation.RelationId] = table is null ? null : new(table, relation);
                 break;
             case TruncateMessage truncation:
@@ -102,7 +102,7 @@ internal sealed class ChangeStream : IAsyncDisposable
         }
     }
 
-    // A table that had another name at that time has no decoder. Its stamp has changed, so its rows are compared again.
+    // A table that was replaced by one of the same name has no decoder. The stamp has changed, so the rows are compared again.
     private async ValueTask PutRowAsync(RelationMessage relation, ReplicationTuple? old, ReplicationTuple? next, bool isUpdate)
     {
         if (_decoders[relation.RelationId] is { } decoder)

@@ -8,14 +8,18 @@ namespace OrleansGeo.Cli.Moving.Source;
 /// <summary>Reads the schema of the source with pg_dump, which knows every version of PostgreSQL and the order of the objects.</summary>
 internal static partial class SchemaDump
 {
-    // pg_dump fails if an object is dropped while it runs.
-    private const int RunsMax = 3;
+    // pg_dump fails if an object is dropped or locked while it runs.
+    private const int RunsMax = 5;
+    private const int PollsUntilMessage = 15;
     private const string Name = """("[^"]*"|[^" ])+""";
 
+    private static readonly TimeSpan s_pollTime = TimeSpan.FromMilliseconds(200);
+
+    // pg_dump keeps its locks while it waits for another. It must give up before a transaction of the application finds a deadlock.
     private static readonly string[] s_arguments =
     [
         "--schema-only", "--no-owner", "--no-acl", "--no-tablespaces", "--no-publications", "--no-subscriptions", "--no-security-labels",
-        "--no-password", "--encoding=UTF8",
+        "--no-password", "--encoding=UTF8", "--lock-wait-timeout=500",
     ];
 
     [GeneratedRegex(@"^-- Name: (?<name>.*); Type: (?<kind>[A-Z ]+); Schema: (?<schema>.*); Owner: ", RegexOptions.Multiline, 1_000)]
@@ -26,7 +30,8 @@ internal static partial class SchemaDump
 
     // These have no effect on the target, and routine maintenance changes them.
     [GeneratedRegex(
-        $"^(SET default_|ALTER (TABLE|MATERIALIZED VIEW) (ONLY )?{Name} (CLUSTER ON|ALTER COLUMN {Name} SET STATISTICS) )",
+        $"^(SET default_|ALTER (TABLE|INDEX|MATERIALIZED VIEW) (ONLY )?{Name} "
+        + $@"(CLUSTER ON |ALTER COLUMN {Name} SET (STATISTICS |STORAGE |COMPRESSION |\()))",
         RegexOptions.ExplicitCapture, 1_000)]
     private static partial Regex Tuning { get; }
 
@@ -35,14 +40,13 @@ internal static partial class SchemaDump
     {
         for (var run = 1; ; run++)
         {
+            await AwaitUnlockedAsync(move, cancellation);
             var (output, error) = await RunAsync(move, cancellation);
             if (output is not null)
             {
                 return (Parse(output), Program.Match(output).Groups["major"].Value);
             }
 
-            // If the source is down, this fails with an error after which the move waits for it.
-            await using var source = await move.Source.OpenAsync(cancellation);
             if (run == RunsMax)
             {
                 throw MoveFailures.Stop(
@@ -52,7 +56,7 @@ internal static partial class SchemaDump
         }
     }
 
-    /// <summary>Splits a dump in plain format. The settings before its first object, and the commands of psql, are left out.</summary>
+    /// <summary>Splits a dump in plain format. It leaves out its settings, the commands of psql, and what only tunes PostgreSQL.</summary>
     public static ImmutableArray<DumpedObject> Parse(string dump)
     {
         var objects = new List<DumpedObject>();
@@ -69,11 +73,42 @@ internal static partial class SchemaDump
             offset = Math.Min(end + 1, dump.Length);
             if (objects.Count > 0 && statement[0] != '\\' && !Tuning.IsMatch(statement))
             {
+                var isStored = objects[^1].Kind is DumpedObject.Table or "INDEX" or "CONSTRAINT";
+                statement = isStored ? WithoutStorageParameters(statement) : statement;
                 objects[^1] = objects[^1] with { Statements = objects[^1].Statements.Add(statement) };
             }
         }
 
         return [.. objects.Where(static dumped => !dumped.Statements.IsEmpty)];
+    }
+
+    // If the source is down, this fails with an error after which the move waits for it.
+    private static async Task AwaitUnlockedAsync(Move move, CancellationToken cancellation)
+    {
+        const string Query = $"""
+            SELECT format('%s, which process %s has locked', c.oid::regclass, pid) FROM pg_locks
+            JOIN pg_database d ON d.oid = database JOIN pg_class c ON c.oid = relation JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE datname = current_database() AND mode = 'AccessExclusiveLock' AND relkind IN ('r', 'p', 'v') AND {SourceTable.UserSchema}
+            """;
+        await using var source = await move.Source.OpenAsync(cancellation);
+        for (var polls = 1; await source.ValueAsync(Query) is { } locked; polls++)
+        {
+            if (polls == PollsUntilMessage)
+            {
+                move.Progress.Say($"The dump of the schema waits for {locked}.");
+            }
+
+            await Task.Delay(s_pollTime, move.Time, cancellation);
+        }
+    }
+
+    private static string WithoutStorageParameters(string statement)
+    {
+        var words = SqlWord.Split(statement).FindAll(static word => word.Depth == 0);
+        var at = words.FindIndex(static word => word.Text == "WITH");
+        return at > 0 && words.ElementAtOrDefault(at + 1).Text == "("
+            ? statement[..words[at - 1].End] + statement[words[at + 2].End..]
+            : statement;
     }
 
     // Returns no output if the program has failed.

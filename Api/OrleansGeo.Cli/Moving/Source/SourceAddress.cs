@@ -44,7 +44,7 @@ internal sealed partial class SourceAddress
 
     private readonly Dictionary<string, string> _values;
 
-    private SourceAddress(Dictionary<string, string> values, string? home)
+    private SourceAddress(Dictionary<string, string> values, string home)
     {
         _values = values;
         var tls = new SourceTls(this, home);
@@ -97,8 +97,10 @@ internal sealed partial class SourceAddress
             values[name] = value!;
         }
 
+        var home = variable("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         CheckValues(values);
-        return new(values, variable("HOME"));
+        CheckPasswordFile(values.ContainsKey("password") ? null : values.GetValueOrDefault("passfile", Path.Combine(home, ".pgpass")));
+        return new(values, home);
     }
 
     /// <summary>Removes the variables of libpq from this process. Npgsql would otherwise apply them to the target too.</summary>
@@ -131,6 +133,16 @@ internal sealed partial class SourceAddress
             {
                 throw CommandFailedException.Usage($"{name} must be {string.Join(", ", some)} or {last}");
             }
+        }
+    }
+
+    // libpq ignores a file that others can read, and Npgsql does not.
+    private static void CheckPasswordFile(string? path)
+    {
+        const UnixFileMode OfOwner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+        if (!OperatingSystem.IsWindows() && File.Exists(path) && (File.GetUnixFileMode(path) & ~OfOwner) != UnixFileMode.None)
+        {
+            throw CommandFailedException.Usage($"other users have access to the password file {path}", $"chmod 600 {path}");
         }
     }
 

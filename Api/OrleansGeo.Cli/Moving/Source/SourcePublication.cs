@@ -1,8 +1,13 @@
 namespace OrleansGeo.Cli.Moving.Source;
 
-/// <summary>The publication of a move, which names the tables whose changes its slot sends.</summary>
+/// <summary>
+/// The publication of a move, which names the tables whose changes its slot sends. Each transaction adds or removes one table, so that it
+/// cannot be in a deadlock with the application.
+/// </summary>
 internal sealed class SourcePublication(string name)
 {
+    private const string PublishesAll = "pubinsert AND pubupdate AND pubdelete AND pubtruncate";
+
     /// <summary>The table and the condition that find its row <c>p</c>.</summary>
     public string Row => $"pg_publication p WHERE pubname = '{name}'";
 
@@ -11,42 +16,42 @@ internal sealed class SourcePublication(string name)
     /// gets another value with every change of that.
     /// </summary>
     public string StampOfTable => $"""
-        (SELECT concat_ws(' ', p.xmin, r.xmin) FROM pg_publication_rel r, {Row} AND prpubid = p.oid AND prrelid = c.oid
-            AND pubinsert AND pubupdate AND pubdelete AND pubtruncate
+        (SELECT concat_ws(' ', p.xmin, r.xmin) FROM pg_publication_rel r, {Row} AND prpubid = p.oid AND prrelid = c.oid AND {PublishesAll}
             AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL)
         """;
 
-    public Task CreateAsync(DatabaseConnection connection, IEnumerable<SourceTable> tables) =>
-        connection.ExecuteAsync($"CREATE PUBLICATION {name}{(ListOf(tables) is [_, ..] listed ? $" FOR TABLE {listed}" : "")}");
+    private string Members => $"pg_publication_rel JOIN pg_class c ON c.oid = prrelid, {Row} AND prpubid = p.oid";
+
+    public async Task CreateAsync(DatabaseConnection connection, IEnumerable<SourceTable> tables)
+    {
+        await connection.ExecuteAsync($"CREATE PUBLICATION {name}");
+        await AddAsync(connection, tables.Select(static table => table.Sql));
+    }
 
     public Task DropAsync(DatabaseConnection connection) => connection.ExecuteAsync($"DROP PUBLICATION IF EXISTS {name}");
 
-    /// <summary>Publishes all changes of exactly these tables again. A table that is published in that way keeps its stamp.</summary>
+    /// <summary>Publishes all changes of some tables again.</summary>
     public async Task RepairAsync(DatabaseConnection connection, IEnumerable<SourceTable> tables)
     {
-        await connection.ExecuteAsync($"ALTER PUBLICATION {name} SET TABLE {ListOf(tables)}");
-        if (await connection.ValueAsync($"SELECT 1 FROM {Row} AND NOT (pubinsert AND pubupdate AND pubdelete AND pubtruncate)") is not null)
+        if (await connection.ValueAsync($"SELECT 1 FROM {Row} AND NOT ({PublishesAll})") is not null)
         {
             await connection.ExecuteAsync($"ALTER PUBLICATION {name} SET (publish = 'insert, update, delete, truncate')");
         }
+
+        List<string> names = [.. tables.Select(static table => table.Sql)];
+        await RemoveAsync(connection, $"c.oid = ANY (ARRAY[{SqlText.Literals(names)}]::regclass[])");
+        await AddAsync(connection, names);
     }
 
-    /// <summary>Removes the tables that have lost their replica identity, because PostgreSQL refuses their updates. Returns them.</summary>
-    public async Task<ImmutableArray<string>> RemoveKeylessAsync(DatabaseConnection connection)
-    {
-        var tables = await connection.ListAsync($"""
-            SELECT c.oid::regclass FROM pg_publication_rel JOIN pg_class c ON c.oid = prrelid, {Row} AND prpubid = p.oid
-                AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index
-                    WHERE indrelid = c.oid AND indimmediate
-                        AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END)
-            """);
-        foreach (var table in tables)
-        {
-            await connection.ExecuteAsync($"ALTER PUBLICATION {name} DROP TABLE ONLY {table}");
-        }
+    /// <summary>Removes the tables that have got an obstacle, because PostgreSQL refuses their updates.</summary>
+    public Task RemoveBlockedAsync(DatabaseConnection connection) =>
+        RemoveAsync(connection, $"{SourceTable.ObstacleOfTable} <> '{nameof(FollowObstacle.None)}'");
 
-        return tables;
-    }
+    // An ordinary commit would wait for the source's disk and standbys. The slot or the next mark does that once.
+    private Task AddAsync(DatabaseConnection connection, IEnumerable<string> tables) => connection.ExecuteAsync(
+        tables.Select(table => $"BEGIN; SET LOCAL synchronous_commit = off; ALTER PUBLICATION {name} ADD TABLE ONLY {table}; COMMIT"));
 
-    private static string ListOf(IEnumerable<SourceTable> tables) => string.Join(", ", tables.Select(static table => $"ONLY {table.Sql}"));
+    private async Task RemoveAsync(DatabaseConnection connection, string condition) => await connection.ExecuteAsync(
+        (await connection.ListAsync($"SELECT c.oid::regclass FROM {Members} AND {condition}"))
+        .Select(table => $"ALTER PUBLICATION {name} DROP TABLE ONLY {table}"));
 }

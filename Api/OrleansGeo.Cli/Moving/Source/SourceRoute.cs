@@ -7,6 +7,7 @@ namespace OrleansGeo.Cli.Moving.Source;
 internal sealed record SourceRoute(SourceAddress Address, string Host, int Port, SslMode Mode)
 {
     private const int TimeoutSecondsMax = 1_024;
+    private const string Scram = "scram-sha-256";
 
     /// <summary>The file of the trusted authorities; null if the mode verifies nothing, or trusts those of the system.</summary>
     public string? Authorities { get; init; }
@@ -53,7 +54,9 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
 
         try
         {
-            settings.RequireAuth = Address["require_auth"]?.Replace("scram-sha-256", "ScramSHA256", StringComparison.Ordinal);
+            // Npgsql binds the channel only if the server chooses SCRAM, and would otherwise send the password.
+            var methods = settings.ChannelBinding == ChannelBinding.Require ? Scram : Address["require_auth"];
+            settings.RequireAuth = methods?.Replace(Scram, "ScramSHA256", StringComparison.Ordinal);
         }
         catch (ArgumentException)
         {

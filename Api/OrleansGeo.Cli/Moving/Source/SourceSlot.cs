@@ -39,14 +39,15 @@ internal sealed class SourceSlot(SourceDatabase source, string database)
         await connection.ValueAsync($"SELECT 1 FROM {Row} UNION SELECT 1 FROM {Publication.Row}") is not null;
 
     /// <summary>Replaces the slot and the publication. From version 17, the source's standbys can keep a copy of the slot.</summary>
-    public async Task CreateAsync(DatabaseConnection connection, IEnumerable<SourceTable> tables)
+    public async Task CreateAsync(Move move, DatabaseConnection connection, IEnumerable<SourceTable> tables)
     {
         await DropAsync(connection);
 
         // A slot reads the publication as it was at the time of each change, so the publication must be older.
         await Publication.CreateAsync(connection, tables);
-        await connection.ExecuteAsync(
-            $"SELECT pg_create_logical_replication_slot('{Name}', 'pgoutput'{(source.Version >= 17 ? ", failover => true" : "")})");
+        var creation =
+            $"SELECT pg_create_logical_replication_slot('{Name}', 'pgoutput'{(source.Version >= 17 ? ", failover => true" : "")})";
+        await OpenTransactions.AwaitAsync(move, connection.ExecuteAsync(creation), connection.Cancellation);
     }
 
     /// <summary>Removes the slot and the publication, also if a command still uses them.</summary>

@@ -7,9 +7,16 @@ namespace OrleansGeo.Cli.Moving.Source;
 /// <param name="Name">The name, without quotes.</param>
 /// <param name="Type">Its type, as a cast names it.</param>
 /// <param name="Collation">Its collation, as <c>COLLATE</c> names it; null if its type has none.</param>
-/// <param name="IsGenerated">True if the column is computed from its row.</param>
+/// <param name="Generation">The expression that computes it from its row; null for a stored column.</param>
 /// <param name="KeyPosition">Its position in the key by which changes name their rows: the replica identity or the primary key.</param>
-internal sealed record SourceColumn(string Name, string Type, string? Collation, bool IsGenerated, int? KeyPosition);
+internal sealed record SourceColumn(string Name, string Type, string? Collation, string? Generation, int? KeyPosition)
+{
+    [JsonIgnore]
+    public bool IsGenerated => Generation is not null;
+
+    /// <summary>Returns an expression of the source with the type and the collation of this column.</summary>
+    public string Cast(string expression) => $"({expression})::{Type}{(Collation is null ? "" : $" COLLATE {Collation}")}";
+}
 
 /// <summary>The reason why PostgreSQL cannot send the changes of a table.</summary>
 internal enum FollowObstacle
@@ -33,17 +40,35 @@ internal sealed record SourceTable(
     /// <summary>A condition for the schemas of users, whose row of <c>pg_namespace</c> is <c>n</c>.</summary>
     public const string UserSchema = @"n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'";
 
-    // A publication with a table that has an obstacle would make the application's updates and deletions of that table fail.
+    /// <summary>
+    /// The name of the <see cref="FollowObstacle"/> of the table whose row of <c>pg_class</c> is <c>c</c>. If a table with an obstacle is
+    /// published, PostgreSQL refuses its updates and deletions. From version 18, a full identity has the generated columns too.
+    /// </summary>
+    public const string ObstacleOfTable = $"""
+        (SELECT CASE WHEN c.relpersistence = 'u' THEN '{nameof(FollowObstacle.Unlogged)}'
+            WHEN c.relreplident = 'n' OR (c.relreplident <> 'f' AND i.indkey IS NULL) THEN '{nameof(FollowObstacle.NoReplicaIdentity)}'
+            WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
+                AND CASE c.relreplident WHEN 'f' THEN current_setting('server_version_num')::int >= 180000
+                    ELSE attnum = ANY (i.indkey[0:i.indnkeyatts - 1]) END) THEN '{nameof(FollowObstacle.GeneratedIdentity)}'
+            ELSE '{nameof(FollowObstacle.None)}' END
+        FROM (SELECT) one LEFT JOIN {KeyIndex})
+        """;
+
+    private const string KeyIndex = """
+        pg_index i ON i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
+            AND CASE c.relreplident WHEN 'i' THEN i.indisreplident ELSE i.indisprimary END
+        """;
+
     private const string Query = $"""
-        SELECT n.nspname, c.relname, c.oid::regclass,
-            c.relpersistence = 'u', c.relreplident = 'f', c.relreplident = 'n' OR i.indkey IS NULL,
-            a.attname, format_type(a.atttypid, a.atttypmod), nullif(a.attcollation, 0)::regcollation, a.attgenerated <> '', k.position,
+        SELECT n.nspname, c.relname, c.oid::regclass, {ObstacleOfTable},
+            a.attname, format_type(a.atttypid, a.atttypmod), nullif(a.attcollation, 0)::regcollation,
+            (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum AND a.attgenerated <> ''),
+            k.position,
             o.opcdefault AND o.opcnamespace = 'pg_catalog'::regnamespace AND i.indcollation[k.position] = a.attcollation
                 AND i.indoption[k.position] = 0 AND (t.typtype <> 'd' OR t.typcategory <> 'E')
         FROM pg_class c
         JOIN pg_namespace n ON n.oid = c.relnamespace
-        LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
-            AND CASE c.relreplident WHEN 'i' THEN i.indisreplident ELSE i.indisprimary END
+        LEFT JOIN {KeyIndex}
         JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
         JOIN pg_type t ON t.oid = a.atttypid
         LEFT JOIN generate_series(0, i.indnkeyatts - 1) k (position) ON i.indkey[k.position] = a.attnum
@@ -59,6 +84,10 @@ internal sealed record SourceTable(
     /// <summary>The columns that are copied, and that changes have.</summary>
     [JsonIgnore]
     public ImmutableArray<string> Stored { get; } = [.. Columns.Where(static c => !c.IsGenerated).Select(static c => c.Name)];
+
+    /// <summary>The stored columns, and then the generated ones.</summary>
+    [JsonIgnore]
+    public ImmutableArray<string> Fields => [.. Stored, .. Columns.Where(static c => c.IsGenerated).Select(static c => c.Name)];
 
     /// <summary>The columns of the key, in its order; none if the table has no key.</summary>
     [JsonIgnore]
@@ -78,8 +107,8 @@ internal sealed record SourceTable(
     public string CopyTarget => $"{Sql} ({SqlText.Names(Stored)})";
 
     /// <summary>Reads all tables of users.</summary>
-    public static async Task<ImmutableArray<SourceTable>> ReadAllAsync(DatabaseConnection source, int version) =>
-        [.. (await source.QueryAsync(Query)).GroupBy(static row => row[2], StringComparer.Ordinal).Select(rows => Of([.. rows], version))];
+    public static async Task<ImmutableArray<SourceTable>> ReadAllAsync(DatabaseConnection source) =>
+        [.. (await source.QueryAsync(Query)).GroupBy(static row => row[2], StringComparer.Ordinal).Select(static rows => Of([.. rows]))];
 
     /// <summary>Reads the size of each table without its indexes, by the names of the tables.</summary>
     public static async Task<Dictionary<string, long>> ReadSizesAsync(DatabaseConnection source, IEnumerable<SourceTable> tables)
@@ -99,21 +128,11 @@ internal sealed record SourceTable(
     public SourceTable Without(IReadOnlyCollection<string> columns) =>
         new(Schema, Table, Name, Obstacle, HasOrderedKey, [.. Columns.ExceptBy(columns, static one => one.Name, StringComparer.Ordinal)]);
 
-    private static SourceTable Of(string?[][] rows, int version)
-    {
-        var first = rows[0];
-        ImmutableArray<SourceColumn> columns = [.. rows.DistinctBy(static row => row[6], StringComparer.Ordinal).Select(ColumnOf)];
-        var (isUnlogged, isFull, lacksKey) = (first[3] == "t", first[4] == "t", first[5] == "t");
-
-        // From version 18, PostgreSQL counts generated columns as a part of a full identity.
-        var obstacle = isUnlogged ? FollowObstacle.Unlogged
-            : !isFull && lacksKey ? FollowObstacle.NoReplicaIdentity
-            : columns.Any(column => column.IsGenerated && (isFull ? version >= 18 : column.KeyPosition is not null))
-            ? FollowObstacle.GeneratedIdentity
-            : FollowObstacle.None;
-        return new(first[0]!, first[1]!, first[2]!, obstacle, rows.All(static row => row[10] is null || row[11] == "t"), columns);
-    }
+    private static SourceTable Of(string?[][] rows) => new(
+        rows[0][0]!, rows[0][1]!, rows[0][2]!, Enum.Parse<FollowObstacle>(rows[0][3]!),
+        rows.All(static row => row[8] is null || row[9] == "t"),
+        [.. rows.DistinctBy(static row => row[4], StringComparer.Ordinal).Select(ColumnOf)]);
 
     private static SourceColumn ColumnOf(string?[] row) =>
-        new(row[6]!, row[7]!, row[8], row[9] == "t", row[10] is { } position ? int.Parse(position, CultureInfo.InvariantCulture) : null);
+        new(row[4]!, row[5]!, row[6], row[7], row[8] is { } position ? int.Parse(position, CultureInfo.InvariantCulture) : null);
 }

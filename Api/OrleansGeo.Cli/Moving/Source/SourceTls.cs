@@ -16,10 +16,9 @@ internal sealed class SourceTls
     private readonly string? _authorities;
 
     /// <summary>Reads the parameters of an address, and looks for the default files in the user's home folder.</summary>
-    public SourceTls(SourceAddress address, string? home)
+    public SourceTls(SourceAddress address, string home)
     {
-        _address = address;
-        _folder = Path.Combine(home ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".postgresql");
+        (_address, _folder) = (address, Path.Combine(home, ".postgresql"));
         _mode = address["sslmode"] ?? (TrustsSystem ? "verify-full" : "prefer");
         _authorities = TrustsSystem ? null : FindFile("sslrootcert", "root.crt");
     }

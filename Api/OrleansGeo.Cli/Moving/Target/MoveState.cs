@@ -1,5 +1,6 @@
 using System.Globalization;
 using Npgsql;
+using OrleansGeo.Cli.Moving.Checking;
 
 namespace OrleansGeo.Cli.Moving.Target;
 
@@ -9,7 +10,8 @@ internal sealed record AppliedTransaction(ulong Position, string Identity);
 /// <summary>The state of the source in which the target was shown to be complete.</summary>
 /// <param name="Digest">The digest of <see cref="Source.SourceWrites"/>.</param>
 /// <param name="LeftOut">The objects that the source has got during the move, and that the user has left out.</param>
-internal sealed record MoveEnd(string Digest, ImmutableArray<string> LeftOut);
+/// <param name="Differences">What behaves differently on the target.</param>
+internal sealed record MoveEnd(string Digest, ImmutableArray<string> LeftOut, ImmutableArray<Finding> Differences);
 
 /// <summary>
 /// The progress of a move. It is a table of the target, which each transaction of the move changes together with its work. So a restarted

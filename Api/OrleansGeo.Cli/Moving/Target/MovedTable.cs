@@ -17,7 +17,7 @@ internal enum TablePhase
 
 /// <summary>The stored progress of a table.</summary>
 /// <param name="Phase">Its phase.</param>
-/// <param name="Stamp">Its <see cref="TableStamps">stamp</see> from before that phase began; null after a gap in the stream.</param>
+/// <param name="Stamp">Its <see cref="TableStamps">stamp</see> from before that phase began; null if it may have missed changes.</param>
 /// <param name="Rows">The number of rows that were compared.</param>
 /// <param name="VerifiedAt">The time of that comparison.</param>
 internal sealed record TableProgress(TablePhase Phase, string? Stamp = null, long Rows = 0, DateTimeOffset VerifiedAt = default);
@@ -40,9 +40,19 @@ internal sealed class MovedTable(int number, SourceTable source, TableProgress p
     /// <summary>The ranges of a large table that are not copied yet, by their numbers.</summary>
     public ImmutableDictionary<int, KeyRange> Remaining => _remaining;
 
+    /// <summary>The number of calls of <see cref="Doubt"/>. A comparison of an earlier state does not clear them.</summary>
+    public int Doubts { get; private set; }
+
     public bool NeedsCopy => Progress.Phase == TablePhase.Empty || !_remaining.IsEmpty;
 
     public StateRecord Set(TableProgress next) => StateRecord.Of(StateRecord.Table, $"{number}", Progress = next);
+
+    /// <summary>Notes that the target may store a changed row with other values. The table is then compared again.</summary>
+    public StateRecord Doubt()
+    {
+        Doubts++;
+        return Set(Progress with { Phase = TablePhase.Copied });
+    }
 
     /// <summary>Replaces a range, or removes it. Several ranges of a table can change at the same time.</summary>
     public StateRecord SetRange(int range, KeyRange? keys)

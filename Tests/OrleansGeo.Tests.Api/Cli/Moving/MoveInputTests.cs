@@ -66,6 +66,12 @@ public sealed class MoveInputTests : IDisposable
     }
 
     [Fact]
+    public async Task Password_file_that_libpq_would_ignore_is_refused() => Assert.Contains(
+        "chmod 600",
+        await _geo.FailAsync(ExitCodes.Usage, "move", $"postgres://ann@127.0.0.1:1/shop?passfile={_geo.File("passwords", "")}", "shop"),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void Variable_of_libpq_that_a_move_cannot_follow_is_refused() => Assert.Contains(
         "PGSSLCRL",
         Assert.Throws<CommandFailedException>(() => SourceAddress.Parse(Source, static name => name == "PGSSLCRL" ? "a" : null)).Message,

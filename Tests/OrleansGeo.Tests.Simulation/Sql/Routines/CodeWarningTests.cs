@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Simulation.Sql.Routines;
 public sealed class CodeWarningTests
 {
     private const string Objects = """
-        CREATE TABLE t (id int PRIMARY KEY, n int); CREATE TABLE log (n int);
+        CREATE TABLE t (id int PRIMARY KEY, n int); CREATE TABLE log (n int); CREATE SEQUENCE s;
         CREATE FUNCTION clear(n int) RETURNS void LANGUAGE plpgsql AS 'BEGIN TRUNCATE log; END';
         CREATE FUNCTION indirect(n int) RETURNS void LANGUAGE sql AS 'SELECT clear(n)'
         """;
@@ -21,7 +21,9 @@ public sealed class CodeWarningTests
         ("AFTER INSERT ON t FOR EACH ROW", "SELECT ctid INTO r FROM t WHERE id = NEW.id;", "ctid"),
         ("AFTER INSERT ON t FOR EACH ROW", "SELECT * INTO r FROM t; IF r.missing THEN NULL; END IF;", "no field \"missing\""),
         ("AFTER INSERT ON t", "BEGIN RAISE 'a'; EXCEPTION WHEN OTHERS THEN PERFORM SQLERRM::tsvector; END;", "tsvector"),
-        ("AFTER INSERT ON t", "CREATE TABLE later (n int); INSERT INTO later VALUES (1);", "cannot run DDL"),
+        ("AFTER INSERT ON t", "CREATE TABLE later (n int);", "cannot run DDL"),
+        ("AFTER INSERT ON t FOR EACH ROW", "INSERT INTO log SELECT nextval('s') + NEW.n FROM t WHERE ctid = '(0,1)';", "ctid"),
+        ("AFTER INSERT ON t", "DECLARE name text = 's'; BEGIN PERFORM nextval(name); END;", null),
         ("AFTER INSERT ON t FOR EACH ROW", "PERFORM indirect(NEW.id);", "TRUNCATE or LOCK TABLE (in clear)"),
         ("AFTER INSERT ON t", "EXECUTE format('CREATE TABLE t%s ()', 1);", "EXECUTE"),
         ("AFTER INSERT ON t", "PERFORM set_config('app.user', 'a', true);", "set_config"),
@@ -61,6 +63,18 @@ public sealed class CodeWarningTests
         _session.Query("SET plpgsql.extra_warnings = 'all'");
         Assert.Equal(["a call can fail: relation \"missing\" does not exist"], NoticesOf(Creation));
     }
+
+    [Theory]
+    [InlineData("CREATE TEMP TABLE q AS SELECT to_tsvector('a');", "to_tsvector")]
+    [InlineData("CREATE TEMP TABLE q (n int); PERFORM ctid FROM q;", "tables, so the statements that use those were not checked")]
+    [InlineData("PERFORM other;", "variables, so the statements that use those were not checked")]
+    public void Statement_of_a_function_is_checked_or_named_as_unchecked(string code, string notice) => Assert.Contains(
+        notice,
+        Assert.Single(NoticesOf($"""
+            SET plpgsql.extra_warnings = 'all';
+            CREATE FUNCTION f(other anyelement) RETURNS void LANGUAGE plpgsql AS $$BEGIN {code} END$$
+            """)),
+        StringComparison.Ordinal);
 
     private List<string> NoticesOf(string statements)
     {

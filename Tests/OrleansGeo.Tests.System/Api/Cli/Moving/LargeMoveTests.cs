@@ -149,6 +149,24 @@ public sealed class LargeMoveTests(MoveServers servers) : IClassFixture<MoveServ
     }
 
     [Fact]
+    public async Task Source_is_protected_while_the_target_is_down()
+    {
+        using var postgres = MoveServers.StartPostgres(MoveServers.NewPrograms());
+        using var own = new MoveServers();
+        await using var move = await own.CreateAsync($"{MoveTests.Counter}; ALTER TABLE t REPLICA IDENTITY FULL", postgres: postgres);
+        var following = await move.FollowAsync("--warn-megabytes", "5");
+        await own.KillSiloAsync();
+        await following.SaysAsync("Trying again");
+
+        await move.SourceAsync("INSERT INTO t SELECT n, n FROM generate_series(1000, 90000) n");
+        await move.SourceAsync("ALTER TABLE t ADD twice int GENERATED ALWAYS AS (2 * n) STORED");
+
+        await following.SaysAsync("of log on the source's disk");
+        await following.UntilAsync("the table is removed", async () => await move.SourceAsync("SELECT FROM pg_publication_rel") is []);
+        await move.SourceAsync("UPDATE t SET n = 1 WHERE id = 1");
+    }
+
+    [Fact]
     public async Task Pause_for_a_hundred_tables_with_foreign_keys_is_measured()
     {
         await using var demo = new DemoFixture();

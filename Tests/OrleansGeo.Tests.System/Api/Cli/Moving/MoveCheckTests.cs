@@ -15,6 +15,8 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
             CREATE TABLE drafts (id int PRIMARY KEY, words tsvector);
             CREATE MATERIALIZED VIEW sizes AS SELECT 1;
             CREATE TABLE events (what text);
+            CREATE TABLE kinds (id int PRIMARY KEY, name text);
+            CREATE VIEW grouped AS SELECT id, name, to_tsvector(name)::text FROM kinds GROUP BY id;
             CREATE TABLE bare ();
             CREATE FUNCTION split() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN CREATE TABLE later (); RETURN NULL; END';
             CREATE TRIGGER split AFTER INSERT ON events EXECUTE FUNCTION split();
@@ -28,7 +30,8 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
         Assert.Matches(
             "(?s)would not arrive:.*large objects.*rows of public.bare.*column public.drafts words: [^\n]*tsvector[^\n]*\n"
             + "    likewise: column public.pages words\n    therefore also: table public.drafts, [^\n]*table public.pages and 2 more"
-            + ".*column public.pages flags: .*default public.pages hint: .*materialized view public.sizes: .*index public.by_tags: .*fix: "
+            + ".*view public.grouped: .*likewise: default public.pages hint\n.*column public.pages flags: "
+            + ".*materialized view public.sizes: .*index public.by_tags: .*fix: "
             + ".*can fail.*function public.total\\(\\): [^\n]*\"pages\".*trigger public.events split: [^\n]*DDL"
             + ".*cannot be followed.*table public.events.*REPLICA IDENTITY FULL", said);
         Assert.Equal(databases, await move.TargetAsync("SHOW DATABASES", "postgres"));
@@ -39,7 +42,8 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
         said = await move.FinishAsync("--partial", "--localities", $"{move.Name}.localities");
         Assert.Matches(
             "(?s)has the moved tables, but not.*is finished.*trigger public.events split.*have stayed behind:\n  large objects\n"
-            + ".*\n  table public.pages\n  view public.titles\n.*\n  index public.by_tags\n$", said);
+            + ".*\n  table public.pages\n  view public.titles\n.*\n  index public.by_tags\n", said);
+        Assert.Empty(await move.TargetAsync("SELECT FROM pg_views WHERE viewname = 'grouped'"));
     }
 
     [Fact]
@@ -98,6 +102,7 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
             named.Select(static line => line.Split("the row ")[1].Split(" of ")[0]).Order(StringComparer.Ordinal));
         Assert.Contains("further rows of public.days", said, StringComparison.Ordinal);
         Assert.DoesNotContain("autocommit_before_ddl", said, StringComparison.Ordinal);
+        await move.Start("--check", "--leave-out", "the row (id) = (11) of public.odd").EndsWithAsync(ExitCodes.Usage);
     }
 
     [Fact]
@@ -110,6 +115,7 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
     }
 
     [Theory]
+    [Long]
     [InlineData("nothing", "wal_level = logical with ALTER SYSTEM", "ALTER ROLE")]
     [InlineData("rds_replication", "rds.logical_replication = 1 in the parameter group", "GRANT rds_replication TO")]
     [InlineData("azure_pg_admin", "wal_level = logical in the server parameters of Azure", "ALTER ROLE")]
@@ -119,10 +125,10 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
         using var postgres = MoveServers.StartPostgres(
             settings: "-c wal_level=replica -c synchronous_commit=local -c synchronous_standby_names=\\*");
         await using var move = await servers.CreateAsync("SELECT", postgres: postgres);
-        await move.SuperuserAsync($"CREATE ROLE \"{role}\"; ALTER ROLE {move.Name} NOREPLICATION");
+        await move.SuperuserAsync($"CREATE ROLE \"{role}\"; ALTER ROLE {move.Name} NOREPLICATION CONNECTION LIMIT 9");
 
         var said = await move.Start("--check").EndsWithAsync(ExitCodes.Failed);
 
-        Assert.Matches($"(?s)prevent the move.*fix: set {setting}.*fix: {grant}.*synchronous_standby_names: ", said);
+        Assert.Matches($"(?s)prevent the move.*fix: set {setting}.*fix: {grant}.*synchronous_standby_names: .*limit of the user", said);
     }
 }

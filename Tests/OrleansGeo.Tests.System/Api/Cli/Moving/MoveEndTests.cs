@@ -66,7 +66,7 @@ public sealed class MoveEndTests(MoveServers servers) : IClassFixture<MoveServer
         await (await move.FollowAsync()).KillAsync();
 
         // This is what a command leaves that is killed while it prints. The digest is that of no sequences and no unfollowed tables.
-        var end = StateRecord.Of(StateRecord.Move, "end", new MoveEnd(Convert.ToHexString(SHA256.HashData([])), []));
+        var end = StateRecord.Of(StateRecord.Move, "end", new MoveEnd(Convert.ToHexString(SHA256.HashData([])), [], []));
         await move.TargetAsync($"INSERT INTO geo_move.state VALUES ('move', 'end', '{end.Value}')");
         await move.SourceAsync("INSERT INTO t VALUES (2)");
 
@@ -76,6 +76,48 @@ public sealed class MoveEndTests(MoveServers servers) : IClassFixture<MoveServer
         await move.Start("--abort").EndsWithAsync(ExitCodes.Done);
         await move.Start("--finish").EndsWithAsync(ExitCodes.Failed);
         Assert.Empty(await move.TargetAsync("SELECT FROM t"));
+    }
+
+    [Fact]
+    public async Task Move_completes_although_its_source_is_gone_after_the_address_was_printed()
+    {
+        using var postgres = MoveServers.StartPostgres();
+        await using var move = await servers.CreateAsync(Tables, postgres: postgres);
+        await (await move.FollowAsync()).KillAsync();
+        MoveProcess finishing;
+
+        // This row keeps the command from recording that it has printed the address.
+        await using (var session = await move.OpenTargetAsync())
+        {
+            await move.TargetAsync("INSERT INTO geo_move.state VALUES ('move', 'announced', 'false')");
+            await TestMove.QueryAsync(session, "BEGIN; SELECT FROM geo_move.state WHERE kind = 'move' AND name = 'announced' FOR UPDATE");
+            finishing = move.Start("--finish");
+            await finishing.SaysAsync("Username=");
+            postgres.Kill();
+        }
+
+        var said = await finishing.EndsWithAsync(ExitCodes.Done);
+        postgres.Launch();
+        Assert.Contains("may still have the slot", said, StringComparison.Ordinal);
+        Assert.Equal(["t"], await move.TargetAsync("SELECT convalidated FROM pg_constraint WHERE contype = 'f'"));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("PRIMARY KEY", "'İstanbul', 1")]
+    [InlineData("PRIMARY KEY", "'a', round(1.5, 500)")]
+    [InlineData("", "'İstanbul', 1")]
+    public async Task Changed_row_that_the_target_stores_differently_is_named(string key, string values)
+    {
+        await using var move = await servers.CreateAsync($"""
+            CREATE TABLE t (city text {key}, exact numeric, small text GENERATED ALWAYS AS (lower(city)) STORED);
+            ALTER TABLE t REPLICA IDENTITY {(key is "" ? "FULL" : "DEFAULT")}
+            """);
+        await (await move.FollowAsync()).KillAsync();
+
+        await move.SourceAsync($"INSERT INTO t VALUES ('Rome', 1), ({values})");
+
+        Assert.Contains("has other values", await move.Start("--finish").EndsWithAsync(ExitCodes.Failed), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -15,6 +15,7 @@ public sealed class MoveRepairTests(MoveServers servers) : IClassFixture<MoveSer
         Regex.Matches(output, "^(Creating the slot|Copied [^:]*)", RegexOptions.Multiline).Select(static match => match.Value);
 
     [Theory]
+    [Long]
     [InlineData("UPDATE t SET n = 1", "SELECT pg_replication_slot_advance(:name, pg_current_wal_lsn())")]
     [InlineData("ALTER TABLE t ALTER n TYPE int USING n + 1")]
     [InlineData("ALTER TABLE t DROP n", "UPDATE t SET id = -id", "ALTER TABLE t ADD n int")]
@@ -70,7 +71,9 @@ public sealed class MoveRepairTests(MoveServers servers) : IClassFixture<MoveSer
             $"{Tables}; ALTER TABLE t ADD active bool NOT NULL DEFAULT true; CREATE INDEX ON t (n) WHERE active");
         await (await move.FollowAsync()).KillAsync();
 
-        await move.SourceAsync("ALTER TABLE t ALTER n SET STATISTICS 9; TRUNCATE same");
+        await move.SourceAsync("""
+            ALTER TABLE t ALTER n SET STATISTICS 9, SET (autovacuum_enabled = off); ALTER INDEX t_pkey SET (fillfactor = 50); TRUNCATE same
+            """);
         foreach (var statement in (string[])["VACUUM FULL t", "REINDEX TABLE CONCURRENTLY t", "CLUSTER t USING t_pkey"])
         {
             await move.SourceAsync(statement);
@@ -79,6 +82,33 @@ public sealed class MoveRepairTests(MoveServers servers) : IClassFixture<MoveSer
         Assert.Contains("Comparing public.same, public.t again", await move.FinishAsync(), StringComparison.Ordinal);
         await move.AssertEqualAsync("t", "same");
         Assert.Equal(s_copyOfOneTable[..2], WorkIn(move.Output));
+    }
+
+    [Fact]
+    public async Task Revoked_rights_and_a_name_that_was_given_back_cost_no_comparison()
+    {
+        await using var move = await servers.CreateAsync($"{Tables}; GRANT ALL ON t TO PUBLIC");
+        await (await move.FollowAsync()).KillAsync();
+
+        await move.SourceAsync("ALTER TABLE t RENAME TO old; UPDATE old SET n = 1; ALTER TABLE old RENAME TO t");
+        await move.SourceAsync("REVOKE ALL ON t FROM PUBLIC");
+
+        Assert.DoesNotContain("Verified", await move.FinishAsync(), StringComparison.Ordinal);
+        await move.AssertEqualAsync("t");
+    }
+
+    [Fact]
+    public async Task Dump_waits_without_locks_so_that_a_migration_finds_no_deadlock()
+    {
+        await using var move = await servers.CreateAsync(Tables);
+        await using var session = await move.OpenSourceAsync();
+        await TestMove.QueryAsync(session, "BEGIN; TRUNCATE t");
+        var command = move.Start();
+        await command.SaysAsync("The dump of the schema waits for public.t");
+
+        await TestMove.QueryAsync(session, "LOCK TABLE same NOWAIT; COMMIT");
+
+        await command.SaysAsync(MoveProcess.Following);
     }
 
     [Theory]
@@ -145,7 +175,7 @@ public sealed class MoveRepairTests(MoveServers servers) : IClassFixture<MoveSer
         await using var session = await move.OpenSourceAsync();
         await TestMove.QueryAsync(session, "BEGIN; SELECT txid_current()");
         var command = move.Start();
-        await command.SaysAsync("Creating the slot");
+        await command.SaysAsync("Waiting for the transaction of process");
         await command.KillAsync();
     }
 }

@@ -59,19 +59,26 @@ public sealed class MoveSchemaTests(MoveServers servers) : IClassFixture<MoveSer
             postgres: postgres);
         await move.SuperuserAsync($"""
             ALTER DATABASE {move.Name} SET search_path = "My app", public; ALTER DATABASE {move.Name} SET bytea_output = escape;
-            ALTER DATABASE {move.Name} SET work_mem = '9MB';
+            ALTER DATABASE {move.Name} SET work_mem = '9MB'; ALTER DATABASE {move.Name} SET app.shipping_cost = '4.90';
+            ALTER ROLE {move.Name} SET TimeZone = 'UTC';
+            CREATE ROLE web LOGIN IN ROLE pg_read_all_data; ALTER ROLE web SET lock_timeout = '9s';
             CREATE ROLE reports LOGIN; GRANT SELECT ON v TO reports; ALTER ROLE reports SET default_transaction_read_only = on;
             CREATE ROLE stranger LOGIN; ALTER ROLE stranger SET TimeZone = 'Asia/Tokyo'
             """);
         await (await move.FollowAsync()).KillAsync();
         await move.SuperuserAsync($"ALTER DATABASE {move.Name} SET IntervalStyle = iso_8601");
 
+        move.SourceUrl += "?options=-c%20DateStyle%3DISO,MDY";
         var said = await move.FinishAsync();
 
-        await move.AssertEqualAsync("t", "v", "(SELECT '01/02/2027'::date, interval '1 day') d");
+        await move.AssertEqualAsync(
+            "t", "v", "(SELECT '01/02/2027'::date, interval '1 day', current_setting('app.shipping_cost')) d");
         Assert.Matches(
             "(?s)is finished.*setting bytea_output = escape.*setting quote_all_identifiers = on"
             + ".*setting default_transaction_read_only = on of the user reports", said);
+        Assert.All(
+            (string[])["lock_timeout = 9s of the user web", "setting timezone: the value of the move's user hides"],
+            line => Assert.Contains(line, said, StringComparison.Ordinal));
         Assert.DoesNotMatch("work_mem|stranger", move.Output);
     }
 }

@@ -61,6 +61,9 @@ public sealed class MoveServers : IDisposable
         return move;
     }
 
+    /// <summary>Kills the silo. No further move can use it.</summary>
+    public Task KillSiloAsync() => _silo!.KillAsync();
+
     public void Dispose()
     {
         _silo?.Dispose();

@@ -23,6 +23,9 @@ public sealed class SourceTlsTests
                from mode in (string[])["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]
                from file in (string[])[right.Path, wrong.Path, right.Path + ".missing"]
                select $"postgres://{user}@{host}:{postgres.Port}/postgres?sslmode={mode}&sslrootcert={file}",
+            .. from user in (string[])["postgres", "clear:a", "scram:a"]
+               from mode in (string[])["disable", "require"]
+               select $"postgres://{user}@localhost:{postgres.Port}/postgres?sslmode={mode}&channel_binding=require",
         ];
 
         var (expected, found) = (new List<string>(), new List<string>());
@@ -45,6 +48,7 @@ public sealed class SourceTlsTests
         {
             await connection.OpenAsync(TestContext.Current.CancellationToken);
             await TestMove.QueryAsync(connection, "CREATE ROLE secure LOGIN; CREATE ROLE plain LOGIN");
+            await TestMove.QueryAsync(connection, "CREATE ROLE clear LOGIN PASSWORD 'a'; CREATE ROLE scram LOGIN PASSWORD 'a'");
             await TestMove.QueryAsync(connection, "ALTER SYSTEM SET ssl = on");
         }
 
@@ -54,7 +58,10 @@ public sealed class SourceTlsTests
         Posix.Run(["chmod", "600", key]);
         await File.WriteAllLinesAsync(
             $"{postgres.Data}/pg_hba.conf",
-            ["host all postgres all trust", "hostssl all secure all trust", "hostnossl all plain all trust"],
+            [
+                "host all postgres all trust", "hostssl all secure all trust", "hostnossl all plain all trust",
+                "host all clear all password", "host all scram all scram-sha-256",
+            ],
             TestContext.Current.CancellationToken);
         postgres.Launch();
         return postgres;
