@@ -87,15 +87,18 @@ public sealed class FaultPageTests(BrowserFixture browser) : IAsyncLifetime
     [Fact]
     public async Task Loss_of_any_one_node_shows_the_worst_case()
     {
+        // Each range has a voter on each node of its home. So the next loss stops one range in the east, but two in the west.
+        await CreateZonalAsync("zonal", """
+            CREATE TABLE east (id int PRIMARY KEY);
+            CREATE TABLE west1 (id int PRIMARY KEY) LOCALITY REGIONAL BY TABLE IN "us-west1";
+            CREATE TABLE west2 (id int PRIMARY KEY) LOCALITY REGIONAL BY TABLE IN "us-west1"
+            """);
         await using var window = await browser.OpenAsync("survival", at: _demo.Host.UrlText);
-        await CrashAsync("node", "n7");
-        await CrashAsync("node", "n8");
-        await Eventually.GetAsync(
-            "the page shows the worst loss of a node, which is not the first",
-            async () => (Shown: await window.Page.Locator(".surv tr", new() { HasText = "movr" }).Locator("td").Nth(1).InnerTextAsync(),
-                Ranges: await RangesStoppedByOneNodeAsync()),
-            static found => found.Ranges is [var first, ..] && first < found.Ranges.Max()
-                && found.Shown.Trim() == $"{found.Ranges.Max()} ranges would stop");
+        var anyNode = window.Page.Locator(".surv tr", new() { HasText = "zonal" }).Locator("td").Nth(1);
+        await CrashAsync("node", "n1");
+        await Expect(anyNode).ToHaveTextAsync("1 range would stop");
+        await CrashAsync("node", "n4");
+        await Expect(anyNode).ToHaveTextAsync("2 ranges would stop");
     }
 
     [Theory]
@@ -104,10 +107,7 @@ public sealed class FaultPageTests(BrowserFixture browser) : IAsyncLifetime
     public async Task Advice_for_lost_zones_makes_their_table_work_again(params string[] nodes)
     {
         const string Rows = "/v1/databases/it's%20local/tables/t/rows";
-        string[] regions = ["us-east1", "us-west1"];
-        await SendAsync("/v1/databases", new { name = "it's local", primaryRegion = regions[0], regions });
-        await SendAsync("/v1/databases/it's%20local/sql", new { sql = "CREATE TABLE t (id int PRIMARY KEY)" });
-        await _demo.UntilAsync(_demo.At("/v1/cluster/health"), static reply => reply.IsSuccessStatusCode);
+        await CreateZonalAsync("it's local", "CREATE TABLE t (id int PRIMARY KEY)");
         await using var window = await browser.OpenAsync("survival", at: _demo.Host.UrlText);
         foreach (var node in nodes)
         {
@@ -165,6 +165,15 @@ public sealed class FaultPageTests(BrowserFixture browser) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, crashed.StatusCode);
     }
 
+    // Creates a database that is at home in us-east1 and survives a zone.
+    private async Task CreateZonalAsync(string name, string sql)
+    {
+        string[] regions = ["us-east1", "us-west1"];
+        await SendAsync("/v1/databases", new { name, primaryRegion = regions[0], regions });
+        await SendAsync($"/v1/databases/{Uri.EscapeDataString(name)}/sql", new { sql });
+        await _demo.UntilAsync(_demo.At("/v1/cluster/health"), static reply => reply.IsSuccessStatusCode);
+    }
+
     private async Task SendAsync(string path, object body)
     {
         using var response = await _demo.Http.PostAsJsonAsync(_demo.At(path), body, Cancellation);
@@ -179,17 +188,6 @@ public sealed class FaultPageTests(BrowserFixture browser) : IAsyncLifetime
 
         async Task<long> BeatsAsync() =>
             JsonElement.Parse(await _demo.UntilAsync(row, static reply => reply.IsSuccessStatusCode)).GetProperty("beats").GetInt64();
-    }
-
-    private async Task<int[]> RangesStoppedByOneNodeAsync()
-    {
-        var survival = await _demo.Http.GetFromJsonAsync<JsonElement>(_demo.At("/v1/survival"), Cancellation);
-        return
-        [
-            .. survival.GetProperty("databases")[0].GetProperty("shortfalls").EnumerateArray()
-                .Where(static one => one.GetProperty("loss").GetString()!.StartsWith("node ", StringComparison.Ordinal))
-                .Select(static one => one.GetProperty("ranges").GetInt32()),
-        ];
     }
 
     /// <summary>Runs commands as a user pastes them. It stops at the first one that fails.</summary>
