@@ -53,4 +53,7 @@ const removeFinished = () => $$('[data-ended]:not([data-ended=failed])', started
 
 started.addEventListener('click', ({ target }) => target.closest('[data-dismiss]')?.closest('li').remove());
 page.addEventListener('opened', removeFinished);
+
+// The reason of a failure can have keys of rows, which the next key may not read.
+page.addEventListener('signed-in', () => $$('[data-ended]', started).forEach(card => card.remove()));
 addEventListener('DOMContentLoaded', () => JSON.parse(sessionStorage.getItem('operations') ?? '[]').forEach(id => follow({ id })));
