@@ -218,11 +218,13 @@ internal sealed class MoveAttempt
     private async Task<ImmutableArray<Finding>> ApplySettingsAsync(CancellationToken cancellation)
     {
         var settings = await SettingTrial.RunAsync(_move, _move.Target, _state.Plan.SettingNames, cancellation);
-        await using var target = await _move.Target.OpenAsync(cancellation);
-        await target.ExecuteAsync(MoveState.Begin);
-        await target.ExecuteAsync(settings.Assignments.Append("geo.isolation_levels = postgresql")
-            .Select(assignment => $"ALTER DATABASE {QuotedNames.Quote(_move.Target.Name)} SET {assignment}"));
-        await _state.CommitAsync(target);
+        if (settings.Assignments is [_, ..])
+        {
+            await using var target = await _move.Target.OpenAsync(cancellation);
+            await target.ExecuteAsync(settings.Assignments.Select(_move.Target.StatementThatSets).Prepend(MoveState.Begin));
+            await _state.CommitAsync(target);
+        }
+
         await using var source = await _move.Source.OpenAsync(cancellation);
         var findings = (await SourceFindings.ReadAsync(_move, source)).AddRange(settings.Findings);
         return findings.RemoveAll(static finding => finding.Kind != FindingKind.Differs);

@@ -185,6 +185,7 @@ internal sealed class MoveRun(Move given, TextWriter output)
         }
 
         await using var target = await _move.Target.OpenAsync(cancellation);
+        await target.ExecuteAsync(_move.Target.StatementThatSets("geo.isolation_levels = postgresql"));
         await MoveState.CreateAsync(target, _move.Source.Identity, check.Plan!);
     }
 

@@ -47,8 +47,11 @@ internal sealed partial record SettingTrial(ImmutableArray<string> Assignments, 
 
     private static bool Differs(SourceSetting setting, Dictionary<string, string?> present) => setting switch
     {
-        // The move gives the database the isolation levels of PostgreSQL. An idle transaction always ends, as the manual says.
-        { Name: "default_transaction_isolation" or "idle_in_transaction_session_timeout", IsBuiltIn: true } => false,
+        // The move gives the database the isolation levels of PostgreSQL, which change its default.
+        { Name: "default_transaction_isolation" } => setting.Value != "read committed",
+
+        // An idle transaction always ends, as the manual says.
+        { Name: "idle_in_transaction_session_timeout", IsBuiltIn: true } => false,
         { Name: "timezone", Value: "Etc/UTC" or "GMT" } => present[setting.Name] != "UTC",
         { Name: "lc_monetary" or "lc_numeric" or "lc_time" } => setting.Value is not ("C" or "POSIX" or ['C', '.', ..]),
 

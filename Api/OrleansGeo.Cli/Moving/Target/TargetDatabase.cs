@@ -27,6 +27,9 @@ internal sealed record TargetDatabase(string Name, ImmutableArray<string> Addres
         new NpgsqlConnectionStringBuilder { Host = string.Join(',', Addresses), Database = Name, Username = user }.ConnectionString
         + (HasTls ? ";SSL Mode=VerifyFull" : "");
 
+    /// <summary>Returns the statement that gives its new sessions a setting.</summary>
+    public string StatementThatSets(string assignment) => $"ALTER DATABASE {QuotedNames.Quote(Name)} SET {assignment}";
+
     /// <summary>Opens a connection.</summary>
     public Task<DatabaseConnection> OpenAsync(CancellationToken cancellation) => OpenAsync(Name, Options, cancellation);
 

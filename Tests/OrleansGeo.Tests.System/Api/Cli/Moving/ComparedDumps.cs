@@ -8,7 +8,8 @@ internal sealed partial class ComparedDumps(TestMove move, PostgresServer postgr
     private const string Options = "-c TimeZone=UTC -c quote_all_identifiers=off -c bytea_output=hex -c standard_conforming_strings=on";
 
     // Comments of the dump, and statements that only tune PostgreSQL.
-    [GeneratedRegex(@"^(--|\\(un)?restrict |ALTER TABLE .* (CLUSTER ON|REPLICA IDENTITY) ).*\n", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^(--|\\(un)?restrict |ALTER TABLE .* (CLUSTER ON|REPLICA IDENTITY) ).*\n", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Noise { get; }
 
     public string SchemaOfSource() => string.Join('\n', Dump(move.Name, "--schema-only"));

@@ -12,7 +12,7 @@ public sealed class MoveRepairTests(MoveServers servers) : IClassFixture<MoveSer
 
     /// <summary>Returns the slots that commands have created, and the tables that they have copied.</summary>
     public static IEnumerable<string> WorkIn(string output) =>
-        Regex.Matches(output, "^(Creating the slot|Copied [^:]*)", RegexOptions.Multiline).Select(static match => match.Value);
+        Regex.Matches(output, "^(?:Creating the slot|Copied [^:]*)", RegexOptions.Multiline).Select(static match => match.Value);
 
     [Theory]
     [Long]

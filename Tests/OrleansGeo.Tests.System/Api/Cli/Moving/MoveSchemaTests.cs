@@ -81,4 +81,18 @@ public sealed class MoveSchemaTests(MoveServers servers) : IClassFixture<MoveSer
             line => Assert.Contains(line, said, StringComparison.Ordinal));
         Assert.DoesNotMatch("work_mem|stranger", move.Output);
     }
+
+    [Theory]
+    [InlineData("DEFAULT")]
+    [InlineData("'read committed'")]
+    [InlineData("serializable")]
+    public async Task Target_begins_transactions_at_the_level_of_the_source(string level)
+    {
+        await using var move = await servers.CreateAsync("CREATE TABLE t (id int PRIMARY KEY)");
+        await move.SuperuserAsync($"ALTER DATABASE {move.Name} SET default_transaction_isolation = {level}");
+
+        await move.FinishAsync();
+
+        await move.AssertEqualAsync("(SELECT current_setting('transaction_isolation')) level");
+    }
 }
