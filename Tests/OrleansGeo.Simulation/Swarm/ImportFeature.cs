@@ -25,9 +25,16 @@ internal abstract class ImportFeature(string imported, string repeated) : BulkFe
 
     public override async Task CheckAsync()
     {
-        if (_unfinished is { } last && !await TrySendAsync(last))
+        // A range that slows its writers is no fault, and refuses single rows of a batch until they are due.
+        for (var until = Run.World.NowMicros + PatienceMicros; _unfinished is { } last && await SendAsync(last) is { } error;)
         {
-            Fail($"{last.Name} is not imported although the faults have ended");
+            if (error.Code != "range-too-large" || Run.World.NowMicros > until)
+            {
+                Fail($"{last.Name} is not imported although the faults have ended: {error}");
+                break;
+            }
+
+            await DelayAsync(500, 1_500);
         }
 
         await CompareAsync();
@@ -56,9 +63,9 @@ internal abstract class ImportFeature(string imported, string repeated) : BulkFe
 
         if (_unfinished is null && _batches.Count > 0 && Prng.Chance(0.4))
         {
-            Run.World.Count(repeated, await TrySendAsync(Pick(_batches)) ? 1 : 0);
+            Run.World.Count(repeated, await SendAsync(Pick(_batches)) is null ? 1 : 0);
         }
-        else if (!await TrySendAsync(_unfinished ??= AddBatch()))
+        else if (await SendAsync(_unfinished ??= AddBatch()) is not null)
         {
             return;
         }
@@ -77,15 +84,16 @@ internal abstract class ImportFeature(string imported, string repeated) : BulkFe
         return _batches[^1];
     }
 
-    // False if some rows have no final answer yet.
-    private async Task<bool> TrySendAsync(Batch batch)
+    // Returns null if all rows have their final answer, and otherwise the error of one that has not.
+    private async Task<GeoError?> SendAsync(Batch batch)
     {
         var result = await AskAsync((store, options) =>
             store.ImportRowsAsync(Table, batch.Writes, options with { IdempotencyKey = batch.Name }, default));
         FailedWrite[] failures = [.. result.Value?.Failures.Where(static one => one.Error.Facts?.ContainsKey("committedAt") != true) ?? []];
-        if (!result.IsOk || failures.Any(static one => one.Error.Kind is >= GeoErrorKind.IdempotencyInFlight or GeoErrorKind.Conflict))
+        var open = Array.Find(failures, static one => one.Error.Kind is >= GeoErrorKind.IdempotencyInFlight or GeoErrorKind.Conflict);
+        if (!result.IsOk || open is not null)
         {
-            return false;
+            return result.Error ?? open!.Error;
         }
 
         if (!failures.Select(static one => one.Position).SequenceEqual(batch.Refused)
@@ -95,7 +103,7 @@ internal abstract class ImportFeature(string imported, string repeated) : BulkFe
                 + $"but created {result.Value.Created}, with the failures [{string.Join(", ", failures.AsEnumerable())}]");
         }
 
-        return true;
+        return null;
     }
 
     private async Task SplitAsync()

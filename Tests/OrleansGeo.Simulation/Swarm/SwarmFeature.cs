@@ -12,7 +12,9 @@ namespace OrleansGeo.Simulation.Swarm;
 /// </summary>
 internal abstract class SwarmFeature
 {
-    private const long PatienceMicros = 120_000_000;
+    /// <summary>The time for which a request is retried, or an operation awaited.</summary>
+    protected const long PatienceMicros = 120_000_000;
+
     private static readonly TimeSpan s_firstTimeout = TimeSpan.FromSeconds(3);
     private int _requests;
 
