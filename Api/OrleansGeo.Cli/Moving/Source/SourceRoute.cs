@@ -9,6 +9,17 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
     private const int TimeoutSecondsMax = 1_024;
     private const string Scram = "scram-sha-256";
 
+    // libpq's names of the ways to sign in, and those of Npgsql.
+    private static readonly Dictionary<string, string> Methods = new(StringComparer.Ordinal)
+    {
+        ["password"] = "Password",
+        ["md5"] = "MD5",
+        ["gss"] = "GSS",
+        ["sspi"] = "SSPI",
+        [Scram] = "ScramSHA256",
+        ["none"] = "None",
+    };
+
     /// <summary>The file of the trusted authorities; null if the mode verifies nothing, or trusts those of the system.</summary>
     public string? Authorities { get; init; }
 
@@ -56,13 +67,19 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
         {
             // Npgsql binds the channel only if the server chooses SCRAM, and would otherwise send the password.
             var methods = settings.ChannelBinding == ChannelBinding.Require ? Scram : Address["require_auth"];
-            settings.RequireAuth = methods?.Replace(Scram, "ScramSHA256", StringComparison.Ordinal);
+            settings.RequireAuth = methods is null ? null : string.Join(',', methods.Split(',').Select(ToNpgsqlMethod));
         }
         catch (ArgumentException)
         {
-            throw CommandFailedException.Usage("require_auth must be a list of password, md5, gss, sspi, scram-sha-256 and none");
+            throw WrongMethods();
         }
 
         return settings;
     }
+
+    private static string ToNpgsqlMethod(string method) =>
+        method.StartsWith('!') ? "!" + ToNpgsqlMethod(method[1..]) : Methods.GetValueOrDefault(method) ?? throw WrongMethods();
+
+    private static CommandFailedException WrongMethods() => CommandFailedException.Usage(
+        "require_auth must be a list of password, md5, gss, sspi, scram-sha-256 and none, with \"!\" before all of them or before none");
 }

@@ -25,6 +25,7 @@ public sealed class MoveInputTests : IDisposable
     [InlineData("needs sslmode=verify-full", Source + "?sslmode=require&sslrootcert=system", "shop")]
     [InlineData("only these parameters", Source + "?sslcrl=revoked", "shop")]
     [InlineData("require_auth must be", Source + "?require_auth=trust", "shop")]
+    [InlineData("require_auth must be", Source + "?require_auth=md5,!password", "shop")]
     [InlineData("one for each host", "postgres://ann:secret@/shop?host=a,b,c&port=1,2", "shop")]
     [InlineData("Unrecognized", "a", "b", Source)]
     [InlineData("Unrecognized", "a", "b", "Host=h;Password=secret")]
@@ -63,6 +64,15 @@ public sealed class MoveInputTests : IDisposable
         var routes = SourceAddress.Parse(url, static name => name == "HOME" ? "/missing" : null).Servers.SelectMany(static some => some);
         var settings = routes.Select(static route => route.ToSettings());
         Assert.Equal(expected, string.Join(", ", settings.Select(static one => $"{one.Host}:{one.Port} {one.SslMode}")));
+    }
+
+    [Theory]
+    [InlineData("password,md5,gss,sspi,scram-sha-256,none", "Password,MD5,GSS,SSPI,ScramSHA256,None")]
+    [InlineData("!password,!md5", "!Password,!MD5")]
+    public void Address_takes_the_ways_to_sign_in_by_the_names_of_libpq(string methods, string expected)
+    {
+        var address = SourceAddress.Parse($"postgres://a/shop?sslmode=disable&require_auth={methods}", static _ => null);
+        Assert.Equal(expected, address.Servers[0][0].ToSettings().RequireAuth);
     }
 
     [Fact]
