@@ -10,7 +10,7 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
     private const string Scram = "scram-sha-256";
 
     // libpq's names of the ways to sign in, and those of Npgsql.
-    private static readonly Dictionary<string, string> Methods = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> s_methods = new(StringComparer.Ordinal)
     {
         ["password"] = "Password",
         ["md5"] = "MD5",
@@ -78,7 +78,7 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
     }
 
     private static string ToNpgsqlMethod(string method) =>
-        method.StartsWith('!') ? "!" + ToNpgsqlMethod(method[1..]) : Methods.GetValueOrDefault(method) ?? throw WrongMethods();
+        method.StartsWith('!') ? "!" + ToNpgsqlMethod(method[1..]) : s_methods.GetValueOrDefault(method) ?? throw WrongMethods();
 
     private static CommandFailedException WrongMethods() => CommandFailedException.Usage(
         "require_auth must be a list of password, md5, gss, sspi, scram-sha-256 and none, with \"!\" before all of them or before none");
