@@ -181,6 +181,15 @@ internal sealed class PlannedRequest
         return keys.ToImmutable();
     }
 
+    /// <summary>
+    /// Returns true if the row of an upsert may be in a place that a first attempt has not read. Its plan then has the defaults of a new
+    /// row, so only the next attempt can refuse it.
+    /// </summary>
+    public bool HasUnreadUpsert(IReadOnlyDictionary<Key, FoundValue> found, RequestOrigin origin) => Array.Exists(
+        _writes,
+        write => write.Write.Kind == WriteKind.Upsert && write.Row.FoundIn(found) is null && !IsNew(write.Row, origin)
+            && !write.Row.Places.All(found.ContainsKey));
+
     /// <summary>Returns the request with other conditions and writes, on the same rows.</summary>
     public PlannedRequest With((RowLocations Row, KeyCheck Check)[] conditions, StepWrite[] writes) =>
         new(_request, _tables, _reads, conditions, writes) { IsOneWrite = IsOneWrite };

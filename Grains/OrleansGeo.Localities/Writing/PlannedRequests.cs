@@ -56,6 +56,9 @@ internal sealed partial class PlannedRequests(
     /// <summary>Test builds only: the record of a request is stored where its row is, and is lost when the row moves.</summary>
     public const string BugAnchorFollowsRow = "partitions.anchor-follows-row";
 
+    /// <summary>Test builds only: an upsert is refused as a new row, although nothing has shown that its row is missing.</summary>
+    public const string BugRefusesUnreadRow = "upserts.refuses-unread-row";
+
     /// <summary>Executes a request.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="request">The request.</param>
@@ -192,6 +195,11 @@ internal sealed partial class PlannedRequests(
         }
 
         plan = plan?.Request == request ? plan : await PlanAsync(request, found, origin);
+        if (plan.Refusal is not null && request.HasUnreadUpsert(found, origin) && !PlantedBug.Is(BugRefusesUnreadRow))
+        {
+            return null;
+        }
+
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
             var (now, unread) = await ReadTogetherAsync(scope, found, at);

@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;
@@ -77,6 +78,23 @@ public sealed class UpsertTests(ITestOutputHelper output)
             Assert.Equal(["1 check-violation 23514 ordered", "4 check-violation 23514 ordered"], failures);
             Assert.Equal("1 5 100 95; 2 0 2 2; 3 50 100 50; 4 5 10 5; 6 2 9 7", Sql("SELECT * FROM t ORDER BY id"));
         }
+    }
+
+    [Theory]
+    [InlineData("UNIQUE INDEX ON t (city, name)")]
+    [InlineData("UNIQUE INDEX ON t ((id / (length(name) - 6 + id % 2)))")]
+    [ShowsPlantedBug(PlannedRequests.BugRefusesUnreadRow, "23505", "UNIQUE INDEX ON t (city, name)")]
+    public void Row_that_is_not_visible_nearby_is_not_refused_for_the_defaults_of_a_new_one(string index)
+    {
+        Sql($"CREATE TABLE t ({Columns}) LOCALITY REGIONAL BY ROW");
+        Sql($"CREATE {index}");
+        Sql("INSERT INTO t VALUES (1, 'Rome', 'nobody'), (2, 'Oslo', 'Bob')");
+
+        var failures = Import(7, [Upsert(2, ("city", "Rome"))]).Failures;
+
+        Assert.Empty(Describe(failures.Select(static one => (one.Position, (GeoError?)one.Error))));
+        Assert.Equal("1 Rome nobody; 2 Rome Bob", Sql("SELECT id, city, name FROM t ORDER BY id"));
+        Assert.Equal(0, Assert.Single(Import(7, [Upsert(4, ("city", "Rome"))]).Failures).Position);
     }
 
     [Fact]
