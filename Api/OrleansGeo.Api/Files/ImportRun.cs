@@ -120,8 +120,9 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
     }
 
     // Such a row may be written, or all further rows would fail too.
-    private static bool EndsImport(GeoError? error) =>
-        error is not null && (ProblemKinds.Of(error.Kind).Retryable || error is { Kind: GeoErrorKind.NotFound, Code: not "row-not-found" });
+    private static bool EndsImport(GeoError? error) => error is not null
+        && (ProblemKinds.Of(error.Kind).Retryable
+            || error is { Kind: GeoErrorKind.NotFound, Code: not "row-not-found" } or { Code: "upgrade-needed" });
 
     private async Task ReportOldestAsync()
     {

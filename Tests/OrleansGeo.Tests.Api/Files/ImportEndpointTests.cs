@@ -201,6 +201,16 @@ public sealed class ImportEndpointTests
     }
 
     [Fact]
+    public async Task Import_that_needs_an_upgrade_stops_at_its_first_line()
+    {
+        await using var api = await FileApi.StartAsync(nameof(IGeoStore.ImportRowsAsync), static (_, _) => Task.FromResult(
+            new GeoResult<ImportedRows>(null, new(GeoErrorKind.Unprocessable, "upgrade-needed", "detail"), ResponseMeta.Local())));
+        var reply = await api.ImportAsync("city", "name,pop\nRome,1\nOslo,2\n");
+        Assert.Equal(422, reply.Status);
+        Assert.Equal(("2", "0", "0"), (reply.Fact("line"), reply.Fact("written"), reply.Fact("failed")));
+    }
+
+    [Fact]
     public async Task Import_with_an_unknown_outcome_stops_and_its_repetition_counts_once()
     {
         var isLost = false;
