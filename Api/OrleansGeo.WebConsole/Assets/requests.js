@@ -36,7 +36,9 @@ async function ask(method, path, body, headers) {
 // The idempotency key of each write that is running or whose outcome is unknown, by the identity of the write.
 const unsettled = new Map();
 
-const isUnknown = problem => [500, 502, 504].includes(problem.status) || problem.code === 'idempotency-in-flight';
+// An import that a fault has stopped keeps the rows that it has written.
+const isUnknown = problem => [500, 502, 504].includes(problem.status) || problem.code === 'idempotency-in-flight'
+  || (!!problem.retryable && problem.facts?.written !== undefined);
 
 // Most refusals of a retry say nothing about the first attempt. These are the outcome of all attempts.
 const isFinal = problem => problem.facts?.recorded || problem.status === 412 || (problem.status === 409 && !problem.retryable);

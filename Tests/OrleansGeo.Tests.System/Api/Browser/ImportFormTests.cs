@@ -44,6 +44,36 @@ public sealed class ImportFormTests(BrowserFixture browser)
 
     [Fact]
     [Long]
+    public async Task Import_that_a_fault_has_stopped_continues_with_its_key()
+    {
+        const string Stopped = """{"problem":{"status":507,"retryable":true,"detail":"The disk is full.","facts":{"written":"1000"}}}""";
+        var keys = new List<string>();
+        await using var window = await browser.OpenAsync("patterns", route: ("/rows:import*", StopOnceAsync));
+        var report = window.Page.Locator(".report");
+        await browser.ExecuteAsync("CREATE TABLE visits (id int PRIMARY KEY)");
+        await window.GoAsync("tables/movr/visits/rows?new=import");
+        await window.ChooseFileAsync("id\n1\n");
+        await window.Button("Import it").ClickAsync();
+        await Expect(report).ToContainTextAsync("The disk is full.");
+        await Expect(window.Page.Locator("form[aria-busy]")).ToHaveCountAsync(0);
+        var advice = await report.TextContentAsync();
+
+        await window.Button("Import it").ClickAsync();
+
+        await Expect(report).ToContainTextAsync("1 row written");
+        Assert.Equal([keys[0], keys[0]], keys);
+        Assert.Contains("Import the same file again: no row is written twice.", advice, StringComparison.Ordinal);
+
+        Task StopOnceAsync(IRoute route)
+        {
+            keys.Add(route.Request.Headers["idempotency-key"]);
+            return keys.Count > 1 ? route.ContinueAsync()
+                : route.FulfillAsync(new() { ContentType = "application/x-ndjson", Body = Stopped + "\n" });
+        }
+    }
+
+    [Fact]
+    [Long]
     public async Task Every_failed_line_can_be_seen()
     {
         await using var window = await browser.OpenAsync("patterns");
