@@ -20,12 +20,21 @@ public sealed class AlterationStoryTests
 
     [Fact]
     [ShowsPlantedBug("columns.answers-early", "a node wrote with the old columns")]
+    public void A_node_that_missed_a_new_name_of_a_column_cannot_write_with_the_old_one()
+    {
+        var outdated = CutOffFromCatalog();
+        Alter(s_table, new TableAlteration.RenameColumn("v", "w"));
+        Assert.False(_story.Put(outdated, s_table, "k", 7).IsOk, "a node wrote with the old columns");
+        Assert.Equal(0, Ok(Host.Read(Leader, s_table, "k")).Row["w"].AsInt64());
+    }
+
+    [Fact]
     public void A_node_that_missed_a_rename_cannot_write_to_the_old_table()
     {
         var outdated = CutOffFromCatalog();
         Alter(s_table, new TableAlteration.Rename("old"));
         Alter(s_table with { Table = "old" }, new TableAlteration.DropFormerName(s_table.Table));
-        Assert.False(_story.Put(outdated, s_table, "k", 7).IsOk, "a node wrote with the old columns");
+        Assert.False(_story.Put(outdated, s_table, "k", 7).IsOk, "a node wrote with the old name");
         Assert.Equal(0, Ok(Host.Read(Leader, s_table with { Table = "old" }, "k")).Row["v"].AsInt64());
     }
 
