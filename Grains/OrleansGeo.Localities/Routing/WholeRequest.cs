@@ -6,13 +6,14 @@ namespace OrleansGeo.Localities;
 /// <summary>The state that all parts of a request share. <see cref="RequestState"/> describes it.</summary>
 internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, HlcTimestamp session, long started)
 {
-    /// <summary>The most that a read is charged for its decoded rows. With more, an idle node would refuse 32 large rows.</summary>
+    /// <summary>The most that a read is charged for rows that it decodes a few at a time.</summary>
     public const long DecodedBytesMax = 32L << 20;
 
     private NodeMemory? _answerMemory;
     private MemoryShare? _answerShare;
     private long? _keptSinceBytes;
     private long _lastAnswerBytes;
+    private bool _decodesAll;
     private (HlcTimestamp Seen, string Text) _token;
     private TableInfo? _firstTable;
     private CallTimer _slowestCall;
@@ -137,6 +138,7 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
             or Requests.StepTransaction { Step: TransactionStep.Read })
         {
             ChargeAnswers(memory, keepsAll: true);
+            _decodesAll = true;
         }
     }
 
@@ -146,8 +148,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// </summary>
     public CallEnd ChargeAnswer(CallEnd end)
     {
-        // The strings of the last answer take two more bytes for each stored byte.
-        var bytes = (Received.Bytes - _keptSinceBytes ?? _lastAnswerBytes) + Math.Min(2 * _lastAnswerBytes, DecodedBytesMax);
+        // Decoded strings take two more bytes for each stored byte.
+        var kept = Received.Bytes - _keptSinceBytes ?? _lastAnswerBytes;
+        var bytes = kept + (_decodesAll ? 2 * kept : Math.Min(2 * _lastAnswerBytes, DecodedBytesMax));
         if (_answerMemory is null || end.Outcome is not (RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TransactionalRows)
             || bytes < Math.Max(MemoryShare.UnitBytes, _answerShare?.Bytes ?? 0))
         {

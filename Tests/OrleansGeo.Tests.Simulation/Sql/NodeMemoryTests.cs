@@ -105,6 +105,26 @@ public sealed class NodeMemoryTests
     }
 
     [Fact]
+    [Long]
+    public void Read_of_many_large_rows_is_charged_for_all_their_strings()
+    {
+        // One caller gets 64 MiB, and a row takes 12 MB with its string.
+        var host = new ScenarioHost(880_101, static options => options with { Memory = new(128 << 20) }, 200);
+        host.CreateItems("regional");
+        var keys = Enumerable.Range(1, 6).Select(static id => ImmutableArray.Create(Datum.FromInt64(id))).ToImmutableArray();
+        var (items, options) = (new TableRef(SqlHost.Database, "items"), SqlHost.Patient with { Source = new("modest", null, null, null) });
+        for (var id = 1; id <= keys.Length; id++)
+        {
+            Scenarios.Answers.Ok(host.Query(1, $"INSERT INTO items (id, region) VALUES ({id}, repeat('x', 4000000))"));
+        }
+
+        Assert.Equal((null, GeoErrorKind.Overloaded), (Read(keys[1..]), Read(keys)));
+
+        GeoErrorKind? Read(ImmutableArray<ImmutableArray<Datum>> some) =>
+            host.Ask(1, store => store.ReadRowsAsync(items, some, ReadBound.Strong, options, default)).Error?.Kind;
+    }
+
+    [Fact]
     public void Replica_refuses_a_long_read_when_its_node_holds_too_many_rows_for_others()
     {
         Assert.Null(Ask("modest", "INSERT INTO items (id, region) SELECT g, repeat('x', 200) FROM generate_series(10, 909) g").State);

@@ -23,8 +23,6 @@ internal static class LimitLoads
     private const int Statements = 250;
 
     private static readonly string s_largeIds = string.Join(',', Enumerable.Range(1, 32));
-    private static readonly string s_reads =
-        string.Join(',', Enumerable.Range(1, 32).Select(static id => $$"""{"table": "large", "key": [{{id}}]}"""));
 
     private static readonly byte[] s_data = Encoding.ASCII.GetBytes(new string('x', 16_000_000));
 
@@ -69,7 +67,8 @@ internal static class LimitLoads
             .Parse($"SELECT '{new string('x', 10_000)}'", $"s{round}").Sync())),
         ["body for /sql"] = new(100, PostAsync) { IsRest = true },
         ["results of a request of REST"] = Rest("POST", "sql", """{"sql": "SELECT repeat('x', 8000000)"}"""),
-        ["reads of a transaction"] = Rest("POST", "transactions", $$"""{"reads": [{{s_reads}}]}"""),
+        ["reads of a transaction"] = Reading(rows: 32),
+        ["reads of a transaction that just fit"] = Reading(rows: 16),
         ["bytes of a page"] = Rest("GET", "tables/large/rows", "") with { Clients = 1_000 },
     };
 
@@ -77,6 +76,12 @@ internal static class LimitLoads
 
     private static LimitLoad Holding(string value) =>
         Query($"SELECT {Wait}, v IS NULL FROM (SELECT {value} AS v FROM generate_series(1, 1) g OFFSET 0) s");
+
+    private static LimitLoad Reading(int rows)
+    {
+        var reads = Enumerable.Range(1, rows).Select(static id => $$"""{"table": "large", "key": [{{id}}]}""");
+        return Rest("POST", "transactions", $$"""{"reads": [{{string.Join(',', reads)}}]}""");
+    }
 
     private static LimitLoad Rest(string method, string path, string body) => new(Statements, async (client, _) =>
     {
