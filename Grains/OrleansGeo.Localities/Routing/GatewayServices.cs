@@ -8,6 +8,9 @@ internal sealed class GatewayServices
     /// <summary>Test builds only: a node acts on the old cluster version in its view, although the cluster may have a newer one.</summary>
     public const string BugTrustsOldVersion = "gateway.trusts-old-version";
 
+    /// <summary>Test builds only: a change of the schema tries to refresh the catalog until its deadline.</summary>
+    public const string BugAwaitsCatalogForHours = "gateway.awaits-catalog-for-hours";
+
     private const int AgesBeforeMax = 1_024;
     private const long UnknownRttMicros = 200_000;
     private static readonly TimeSpan s_upgradeTimeout = TimeSpan.FromSeconds(10);
@@ -143,8 +146,8 @@ internal sealed class GatewayServices
             return read.Error;
         }
 
-        var leaseholder = scope.ServedBy;
-        for (var round = 0; !scope.IsOver; round++)
+        var (leaseholder, began) = (scope.ServedBy, Host.Time.GetTimestamp());
+        for (var round = 0; MayRetry(scope, began); round++)
         {
             var timeout = TimeSpan.FromMilliseconds(Math.Min(1000, scope.Remaining.TotalMilliseconds));
             var status = await Host.CallAsync(leaseholder, SystemKeys.RangeId, new RangeOperation.Status(), timeout, scope.Cancellation);
@@ -227,7 +230,8 @@ internal sealed class GatewayServices
         var mayBeClosed = !View.Drafts.IsEmpty && ReferenceEquals(scope.NamesFrom ?? View.Tables, View.Tables);
         scope.NamesFrom = null;
         scope.ForgetTables();
-        for (var round = 0; !scope.IsOver; round++)
+        var began = Host.Time.GetTimestamp();
+        for (var round = 0; MayRetry(scope, began); round++)
         {
             await (mayBeClosed ? TableWait.PauseAsync(this, scope) : BackOffAsync(scope, round));
             if (await RefreshSystemAsync(scope) is null)
@@ -238,6 +242,10 @@ internal sealed class GatewayServices
 
         return false;
     }
+
+    // A change of the schema has hours, and a node that has left the cluster never receives the catalog again.
+    private bool MayRetry(RequestState scope, long began) =>
+        !scope.IsOver && (Host.Time.GetElapsedTime(began) < LongWait || PlantedBug.Is(BugAwaitsCatalogForHours));
 
     /// <summary>The error of a request that a range rejected because of an outdated schema version.</summary>
     public static GeoError Outdated { get; } = new(

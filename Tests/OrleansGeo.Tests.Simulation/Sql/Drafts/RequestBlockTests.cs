@@ -1,4 +1,6 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
+using OrleansGeo.Localities;
 using OrleansGeo.Rights;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
@@ -330,6 +332,25 @@ public sealed class RequestBlockTests
 
         Assert.True(change.IsCompleted, "the change still waits");
         Assert.Equal("57P03", _story.Finish(change).State);
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(GatewayServices.BugAwaitsCatalogForHours, "the change still waits")]
+    public void A_change_that_meets_a_newer_table_ends_if_its_node_gets_no_catalog()
+    {
+        const string Text = "DO $$ BEGIN PERFORM pg_sleep(20); IF EXISTS (SELECT FROM items) THEN DROP TABLE zonal; END IF; END $$";
+        var behind = Host.Nodes.Last(node => Host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is not { HasLease: true });
+        var change = _story.StartWaiting(_story.Begin(behind.Value, Serializable), Text);
+        Host.Cluster.Net.Delays = message =>
+            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer } sent
+            && sent.To == behind && sent.Range == SystemKeys.RangeId ? 1_000_000_000 : 0;
+        Assert.Equal("40003", _story.Send(_story.Connect(1, timeoutSeconds: 3), "ALTER TABLE items DROP n"));
+
+        Host.RunFor(100_000);
+
+        Assert.True(change.IsCompleted, "the change still waits");
+        Assert.Equal("40001", _story.Finish(change).State);
     }
 
     [Fact]
