@@ -226,7 +226,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             export GEO_URL=127.0.0.1:{{demo.Host.Url.Port}}
             KEY=unused
             ln -s "$root/infra" .
-            sleep() { command sleep 0.1; }
+            sleep() { command sleep "${1:-0.1}"; }
 
             """);
         script.Append(Curl);
