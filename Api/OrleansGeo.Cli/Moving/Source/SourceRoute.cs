@@ -63,23 +63,34 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
             settings.Timeout = Math.Min(int.Parse(seconds, CultureInfo.InvariantCulture), TimeoutSecondsMax);
         }
 
+        var methods = Address["require_auth"]?.Split(',');
         try
         {
-            // Npgsql binds the channel only if the server chooses SCRAM, and would otherwise send the password.
-            var methods = settings.ChannelBinding == ChannelBinding.Require ? Scram : Address["require_auth"];
-            settings.RequireAuth = methods is null ? null : string.Join(',', methods.Split(',').Select(ToNpgsqlMethod));
+            settings.RequireAuth = methods is null ? null : string.Join(',', methods.Select(ToNpgsqlMethod));
         }
         catch (ArgumentException)
         {
             throw WrongMethods();
         }
 
+        // Npgsql binds the channel only if the server chooses SCRAM, and would otherwise send the password.
+        if (settings.ChannelBinding == ChannelBinding.Require)
+        {
+            settings.RequireAuth = methods is null || AllowsScram(methods)
+                ? s_methods[Scram]
+                : throw CommandFailedException.Usage($"channel_binding=require needs {Scram}, which require_auth does not allow");
+        }
+
         return settings;
     }
+
+    private static bool AllowsScram(string[] methods) =>
+        methods[0].StartsWith('!') ? !methods.Contains("!" + Scram) : methods.Contains(Scram);
 
     private static string ToNpgsqlMethod(string method) =>
         method.StartsWith('!') ? "!" + ToNpgsqlMethod(method[1..]) : s_methods.GetValueOrDefault(method) ?? throw WrongMethods();
 
     private static CommandFailedException WrongMethods() => CommandFailedException.Usage(
-        "require_auth must be a list of password, md5, gss, sspi, scram-sha-256 and none, with \"!\" before all of them or before none");
+        "require_auth must be a list of the methods password, md5, gss, sspi, scram-sha-256 and none; "
+        + "if one of them begins with \"!\", all must");
 }

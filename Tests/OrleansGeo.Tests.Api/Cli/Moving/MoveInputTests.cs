@@ -26,6 +26,8 @@ public sealed class MoveInputTests : IDisposable
     [InlineData("only these parameters", Source + "?sslcrl=revoked", "shop")]
     [InlineData("require_auth must be", Source + "?require_auth=trust", "shop")]
     [InlineData("require_auth must be", Source + "?require_auth=md5,!password", "shop")]
+    [InlineData("does not allow", Source + "?require_auth=md5&channel_binding=require", "shop")]
+    [InlineData("does not allow", Source + "?require_auth=!scram-sha-256&channel_binding=require", "shop")]
     [InlineData("one for each host", "postgres://ann:secret@/shop?host=a,b,c&port=1,2", "shop")]
     [InlineData("Unrecognized", "a", "b", Source)]
     [InlineData("Unrecognized", "a", "b", "Host=h;Password=secret")]
@@ -69,6 +71,8 @@ public sealed class MoveInputTests : IDisposable
     [Theory]
     [InlineData("password,md5,gss,sspi,scram-sha-256,none", "Password,MD5,GSS,SSPI,ScramSHA256,None")]
     [InlineData("!password,!md5", "!Password,!MD5")]
+    [InlineData("!password&channel_binding=require", "ScramSHA256")]
+    [InlineData("md5,scram-sha-256&channel_binding=require", "ScramSHA256")]
     public void Address_takes_the_ways_to_sign_in_by_the_names_of_libpq(string methods, string expected)
     {
         var address = SourceAddress.Parse($"postgres://a/shop?sslmode=disable&require_auth={methods}", static _ => null);
