@@ -27,13 +27,6 @@ internal sealed class SqlRequests(SqlServices sql)
     private static ImmutableArray<ScriptPart> PiecesOf(ScriptPart part) =>
         part.RefusalOfPieces is { } refusal ? throw refusal() : part.Pieces;
 
-    private static SqlResult? ResultWithoutWork(SqlStatement statement) => statement switch
-    {
-        TransactionStatement control => new([], []) { Command = control.Tag },
-        SessionStatement session => new([], []) { Command = session.Tag },
-        _ => null,
-    };
-
     private static ImmutableArray<byte> HashOf(SqlText text)
     {
         var bytes = new CodecWriter();
@@ -179,8 +172,9 @@ internal sealed class SqlRequests(SqlServices sql)
         var queried = new Queue<SqlResult>(done.Value?.Items ?? []);
         return !done.IsOk ? done : done with
         {
-            Value = new([.. part.Statements.Select(statement =>
-                ResultWithoutWork(statement) ?? (statement is DefinitionStatement ? defined : queried).Dequeue())]),
+            Value = new([.. part.Statements.Select(statement => statement is TransactionStatement control
+                ? new([], []) { Command = control.Tag }
+                : (statement is DefinitionStatement ? defined : queried).Dequeue())]),
         };
     }
 }

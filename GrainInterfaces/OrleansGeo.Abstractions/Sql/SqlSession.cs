@@ -156,13 +156,13 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
 
     /// <summary>
     /// Returns an error with a SQLSTATE as the client must see it. Clients repeat the whole block after a conflict, a limit, a lock or a
-    /// lost node. After a change of the schema, they would then write twice.
+    /// lost node. After CREATE or DROP DATABASE at the start of a pipeline, they would then execute that twice.
     /// </summary>
     public GeoError Report(GeoError error, string state) =>
         HasDefined && state is "40001" or "40P01" or ['5', '3', ..] or "55P03" or "55006" or ['5', '7', 'P', ..]
             ? error with
             {
-                Detail = $"{error.Detail}; but the statements up to the last change of the schema stay",
+                Detail = $"{error.Detail}; but the change of the schema before it stays",
                 Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(SqlFacts.State, "40003"),
             }
             : error;
@@ -184,8 +184,8 @@ internal sealed record SqlTableLocks(ImmutableArray<byte> Owner, ImmutableArray<
 internal sealed record SqlSavepoint(
     string Name, int Steps, ImmutableSortedDictionary<string, string> Settings, ImmutableSortedDictionary<string, string> LocalSettings)
 {
-    /// <summary>True if a later change of the schema has committed the block so far.</summary>
-    public bool IsBeforeDefinition { get; init; }
+    /// <summary>Always false. It has a place in the released format.</summary>
+    public bool Unused { get; init; }
 
     /// <inheritdoc cref="SqlBlock.AdvisoryLevel"/>
     [NotEncoded]

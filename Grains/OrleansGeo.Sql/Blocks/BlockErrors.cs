@@ -15,7 +15,7 @@ internal static class BlockErrors
         error is not { Kind: GeoErrorKind.TooLarge } || (error.Code == SqlErrors.Code && LargeWriteRules.AskedBy(error) is null) ? error
         : error with
         {
-            Detail = $"{error.Detail}; with autocommit_before_ddl = on, each change of the schema commits the rows before it",
+            Detail = $"{error.Detail}; divide the transaction, or send its statements one by one",
         };
 
     /// <summary>Returns the error for a change of the schema that would run after the last transaction of a token.</summary>
@@ -30,7 +30,7 @@ internal static class BlockErrors
     /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
     public static SqlException NeedsBlock(DefinitionStatement statement) => new(
         SqlStates.FeatureNotSupported,
-        $"{statement.Command} needs autocommit_before_ddl off and all nodes upgraded; otherwise "
+        $"{statement.Command} needs the newest build on all nodes; until then "
         + (statement is DoStatement ? "send its statements without it" : "use CREATE TABLE and INSERT … SELECT"),
         statement.Offset);
 

@@ -81,10 +81,7 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
             && (query.CallsStatisticsFunctions || query.Query is SetConstraintsSyntax || query.Writes.OfType<MergeSyntax>().Any()));
 }
 
-/// <summary>
-/// Divides a text into its parts. All statements are one transaction, unless a COMMIT or a ROLLBACK ends it. With
-/// autocommit_before_ddl, each change of the schema ends it too. Pure.
-/// </summary>
+/// <summary>Divides a text into its parts. All statements are one transaction, unless a COMMIT or a ROLLBACK ends it. Pure.</summary>
 internal sealed class Script
 {
     private const int StatementsMax = 1_000;
@@ -93,10 +90,7 @@ internal sealed class Script
     private readonly List<SqlStatement> _open = [];
     private readonly List<ScriptPart> _pieces = [];
     private int _done;
-    private bool _isOnlyStatement;
-    private bool _commitsBeforeDefinition;
     private TransactionStatement? _begin;
-    private DefinitionStatement? _committedInBlock;
     private DefinitionStatement? _definedInBlock;
     private Func<SqlException>? _refusalOfPieces;
 
@@ -110,7 +104,7 @@ internal sealed class Script
             throw new SqlException(SqlStates.LimitExceeded, $"the text has {statements.Length} statements; the limit is {StatementsMax}");
         }
 
-        var script = new Script { _isOnlyStatement = statements.Length == 1 };
+        var script = new Script();
         foreach (var statement in statements)
         {
             script.Add(statement);
@@ -171,8 +165,11 @@ internal sealed class Script
     {
         if (statement is SessionStatement session)
         {
-            Set(session);
-            return;
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"{(session.Tag == "DO" ? "set_config" : session.Tag)} is not supported in a request; "
+                + "it needs a connection to the port of SQL",
+                statement.Offset);
         }
 
         if (statement is QueryStatement { Copy: not null })
@@ -223,37 +220,8 @@ internal sealed class Script
         }
     }
 
-    private void Set(SessionStatement statement)
-    {
-        const string Name = SessionSettings.CommitsBeforeDefinition;
-        if (_done + _open.Count > 0 || _isOnlyStatement
-            || statement is not SessionStatement.Set { Name: Name, IsLocal: false, Earlier: [], Value: { } value }
-            || SettingForms.ReadFlag(value) != "on")
-        {
-            throw new SqlException(
-                SqlStates.FeatureNotSupported,
-                $"{(statement.Tag == "DO" ? "set_config" : statement.Tag)} is not supported in a request; "
-                + "it needs a connection to the port of SQL"
-                + (statement is SessionStatement.Set { Name: Name } ? $", unless it is SET {Name} = on before all other statements" : ""),
-                statement.Offset);
-        }
-
-        _commitsBeforeDefinition = true;
-        _open.Add(statement);
-        EndPart();
-    }
-
     private void Define(DefinitionStatement definition)
     {
-        if (_commitsBeforeDefinition)
-        {
-            EndPart();
-            _open.Add(definition.NeedsBlock ? throw BlockErrors.NeedsBlock(definition) : definition);
-            EndPart();
-            _committedInBlock ??= _begin is null ? null : definition;
-            return;
-        }
-
         EndPiece();
         _open.Add(definition);
         EndPiece();
@@ -282,18 +250,13 @@ internal sealed class Script
                 statement.Offset);
         }
 
-        if (statement.Command == TransactionCommand.Rollback && _committedInBlock is { } committed)
-        {
-            throw CannotRollBack(committed);
-        }
-
         if (statement.Command == TransactionCommand.Rollback && _definedInBlock is { } defined)
         {
             _refusalOfPieces ??= () => CannotRollBack(defined);
         }
 
         EndPart();
-        (_begin, _definedInBlock, _committedInBlock) = (null, null, null);
+        (_begin, _definedInBlock) = (null, null);
     }
 
     private void EndPiece()

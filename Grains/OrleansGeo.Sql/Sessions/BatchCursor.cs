@@ -39,9 +39,6 @@ internal sealed class BatchCursor(SqlBatch batch)
     /// <summary>True once the statement may change rows or the schema.</summary>
     public bool IsAdmitted { get; set; }
 
-    /// <summary>True once the transaction before a change of the schema has committed.</summary>
-    public bool HasCommittedBefore { get; set; }
-
     /// <summary>Takes the parsed command, or after that the parsed <see cref="Text"/>.</summary>
     public void Take(ScriptPart part)
     {
@@ -59,7 +56,7 @@ internal sealed class BatchCursor(SqlBatch batch)
 
     private void MoveTo(int statement)
     {
-        (_statement, Query, IsAdmitted, HasCommittedBefore) = (statement, null, false, false);
+        (_statement, Query, IsAdmitted) = (statement, null, false);
         Alone = Parsed!.Statements.Length == 1 ? Parsed : null;
         if (statement >= Parsed.Statements.Length)
         {

@@ -22,7 +22,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     // Set while the block ends: true after a commit.
     private bool? _ending;
     private bool _hasRunLast;
-    private bool _hadWritten;
     private DefinitionPlace _place;
 
     /// <summary>The version of the cluster when the batch began.</summary>
@@ -36,8 +35,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     private SqlBlock Block => State.Block;
 
     private bool IsInLastTransaction => batch.Session is { Block: not null, Link.IsInLastTransaction: true };
-
-    private bool CommitsBeforeDefinition => State[SessionSettings.CommitsBeforeDefinition] == "on";
 
     private bool HasStatement => !_results.HasEnded && !_at.IsAtEnd;
 
@@ -110,12 +107,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         if (outcomes.IsPaused)
         {
             _results.Pause();
-        }
-        else if (run.Commit == CommitCause.Definition)
-        {
-            // The block continues, so it must fail if this commit does.
-            _at.HasCommittedBefore = true;
-            State.NoteCommitBeforeDefinition(isCommitted: error is null, _hadWritten);
         }
         else if (error is null)
         {
@@ -322,7 +313,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         return hasLaterLocks ? new SessionAction.ReleaseRows(result) : Complete(result);
     }
 
-    // A statement that cannot run must not commit the writes before it.
     private SessionAction Define(DefinitionStatement definition)
     {
         var define = new SessionAction.Define(TextOf(_at.Command.Text), _at.Parsed!, definition);
@@ -346,33 +336,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             throw BlockErrors.NeedsBlock(definition);
         }
 
-        if (!definition.Changes || _at.HasCommittedBefore)
-        {
-            return define;
-        }
-
-        if (IsInLastTransaction)
-        {
-            throw BlockErrors.TokenHasExpired(definition);
-        }
-
-        if (!CommitsBeforeDefinition && !IsWholeTransaction(definition))
-        {
-            throw BlockErrors.NotAlone(definition.Command, definition.Offset);
-        }
-
-        _hadWritten = Block.HasWritten;
-        if (HasWorkToCommit())
-        {
-            return Run(CommitCause.Definition);
-        }
-
-        State.NoteCommitBeforeDefinition(isCommitted: true, _hadWritten);
-        return define;
+        return !definition.Changes ? define
+            : IsInLastTransaction ? throw BlockErrors.TokenHasExpired(definition)
+            : IsWholeTransaction(definition) ? define
+            : throw BlockErrors.NotAlone(definition.Command, definition.Offset);
     }
 
     private bool JoinsBlock(DefinitionStatement definition) => _place == DefinitionPlace.InBlock
-        || (_place != DefinitionPlace.Alone && !CommitsBeforeDefinition && DefinitionRunner.IsTransactional(definition)
+        || (_place != DefinitionPlace.Alone && DefinitionRunner.IsTransactional(definition)
             && (!IsWholeTransaction(definition) || definition.NeedsBlock
                 || (_place == DefinitionPlace.UnderLocks && !definition.IsConcurrent && !DefinitionRunner.MovesTable(definition))));
 

@@ -295,7 +295,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
                 : DefinitionPlace.WithOthers;
             sql.Temporary.Admit(state, request.Database, define, hasDrafts: place != DefinitionPlace.Alone);
 
-            // Outside of a block, the change would be refused only after the commit of the statements before it.
+            // Only a draft can change temporary tables. Without one, the statement is about a permanent table.
             refusal = isTemporary && place == DefinitionPlace.Alone ? RefusalOfPermanent() : null;
         }
 

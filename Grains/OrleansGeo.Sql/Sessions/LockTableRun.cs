@@ -5,21 +5,18 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Executes one LOCK TABLE. The transaction closes the tables, which keeps all others out. The block also takes their records in
-/// <see cref="TableLocks"/>, which outlast a change of the schema that commits the transaction.
+/// Executes one LOCK TABLE. The transaction closes the tables, which keeps all others out. Until all nodes are upgraded, the block also
+/// takes their records in <see cref="TableLocks"/>, because a block of an older node may have only these.
 /// </summary>
 internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionTransaction transaction, ExecuteSql request)
 {
-    /// <summary>Test builds only: a block keeps its tables closed while it waits for one that will need them again.</summary>
-    public const string BugWaitsWithTables = "drafts.lock-waits-with-tables";
+    /// <summary>Test builds only: a block takes records although all nodes are upgraded.</summary>
+    public const string BugTakesRecords = "drafts.lock-takes-records";
 
-    private const int TablesMax = 1_000;
+    private const int RecordsMax = 1_000;
 
-    // A block releases its records right after its tables.
-    private static readonly TimeSpan s_releaseTime = TimeSpan.FromSeconds(2);
-
-    // The records of a lost node are free by then.
-    private static readonly TimeSpan s_deadlockTime = TimeSpan.FromSeconds(15);
+    // The wait for a record is not searched for deadlocks, so it has a limit. The records of a lost node are free by then.
+    private static readonly TimeSpan s_recordWaitMax = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns when the block has the locks.</summary>
     /// <exception cref="SqlException">The statement is wrong, or may not wait any longer.</exception>
@@ -36,47 +33,14 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
             return new([], []) { Command = statement.Tag };
         }
 
-        var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
         var closes = await sql.HasDraftsAsync(scope);
-
-        // The wait for a record is not searched for deadlocks. So only a session that holds no other lock may wait for it without a limit.
-        var isFirst = state.Block is { Transaction: null, Savepoints.IsEmpty: true, TableLocks: null or { Held.IsEmpty: true } }
-            && state.Session.Link is not { HasAdvisoryLocks: true };
         await (closes ? StepAsync(action) : Task.CompletedTask);
-        StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
-
-        // Other sessions cannot use a name that the block has given.
-        var catalog = StoreCatalog.OfNames(sql.Core.View, request.Database, request.Sql.Connection);
-        TableInfo[] tables =
-        [
-            .. statement.Tables.Where(name => !closes || TableResolution.TryFind(name, catalog) is not null)
-                .SelectMany(name => BlockTables.TablesOf(name, catalog)).DistinctBy(static table => table.Id),
-        ];
-
-        // A block with a record but without its table is between two of its transactions. It may need the table again before it can end.
-        if (closes && isFirst && !(waitMax <= s_releaseTime) && !PlantedBug.Is(BugWaitsWithTables)
-            && await TakeRecordsAsync(scope, tables, s_releaseTime) is not null)
+        if (sql.Core.View.Version < ClusterVersion.Fourth || PlantedBug.Is(BugTakesRecords))
         {
-            await transaction.RollBackAsync();
-            state.ForgetTransaction();
-            Require(await TakeRecordsAsync(scope, tables, waitMax));
-            await StepAsync(action);
-        }
-        else if (closes && !isFirst && !(waitMax <= s_deadlockTime) && await TakeRecordsAsync(scope, tables, s_deadlockTime) is { } kept)
-        {
-            throw new StoreFailedException(LockErrors.TableDeadlock(kept.Spec.Name));
+            await TakeRecordsAsync(scope, statement, closes);
         }
 
-        Require(await TakeRecordsAsync(scope, tables, waitMax));
         return new([], []) { Command = statement.Tag };
-    }
-
-    private static void Require(TableInfo? unavailable)
-    {
-        if (unavailable is not null)
-        {
-            throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{unavailable.Spec.Name}\"");
-        }
     }
 
     private void Check(SessionStatement.LockTable statement)
@@ -102,29 +66,36 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         }
     }
 
-    // Returns a table whose record another block has kept for the given time; null if the block has all records.
-    private async Task<TableInfo?> TakeRecordsAsync(RequestState scope, TableInfo[] tables, TimeSpan? waitMax)
+    private async Task TakeRecordsAsync(RequestState scope, SessionStatement.LockTable statement, bool hasClosedTables)
     {
+        StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
+
+        // Other sessions cannot use a name that the block has given.
+        var catalog = StoreCatalog.OfNames(sql.Core.View, request.Database, request.Sql.Connection);
+        var tables = statement.Tables.Where(name => !hasClosedTables || TableResolution.TryFind(name, catalog) is not null)
+            .SelectMany(name => BlockTables.TablesOf(name, catalog)).ToList();
         long[] wanted = [.. tables.Select(static table => table.Id).Except(state.Block.TableLocks?.Held ?? [])];
         if (wanted is [])
         {
-            return null;
+            return;
         }
 
         var locks = state.Block.TableLocks ?? new(sql.Core.RandomId(), [], []);
         locks = locks with { Asked = [.. locks.Asked.Union(wanted)] };
-        if (locks.Asked.Length > TablesMax)
+        if (locks.Asked.Length > RecordsMax)
         {
-            throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables");
+            throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {RecordsMax} tables until all nodes are upgraded");
         }
 
         state.NoteTableLocks(locks);
+        var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
+        waitMax = hasClosedTables && !(waitMax <= s_recordWaitMax) ? s_recordWaitMax : waitMax;
         if (await sql.TableLocks.TakeAsync(scope, wanted, locks.Owner, waitMax) is { } kept)
         {
-            return Array.Find(tables, table => table.Id == kept);
+            var name = tables.First(table => table.Id == kept).Spec.Name;
+            throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{name}\"");
         }
 
         state.NoteTableLocks(locks with { Held = locks.Held.AddRange(wanted) });
-        return null;
     }
 }

@@ -11,9 +11,6 @@ internal enum CommitCause
     /// <summary>The statement COMMIT.</summary>
     Statement,
 
-    /// <summary>A change of the schema follows, and autocommit_before_ddl is on. The block continues with a new transaction.</summary>
-    Definition,
-
     /// <summary>The batch ends, and with it a block without BEGIN.</summary>
     EndOfBatch,
 }
@@ -30,7 +27,7 @@ internal enum DefinitionPlace : byte
     /// <summary>Also without others, because its commit must depend on advisory locks.</summary>
     UnderLocks,
 
-    /// <summary>Whatever autocommit_before_ddl is, because only a draft can change temporary tables.</summary>
+    /// <summary>Always, because only a draft can change temporary tables.</summary>
     InBlock,
 }
 

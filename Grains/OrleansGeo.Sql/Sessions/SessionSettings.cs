@@ -17,7 +17,6 @@ internal static class SessionSettings
     public const string StatementTimeout = "statement_timeout";
     public const string LockTimeout = "lock_timeout";
     public const string IdleTimeout = "idle_in_transaction_session_timeout";
-    public const string CommitsBeforeDefinition = "autocommit_before_ddl";
     public const string MessageLevel = "client_min_messages";
     public const string User = "session_authorization";
     public const string Optimistic = "geo.optimistic_transactions";
@@ -35,7 +34,6 @@ internal static class SessionSettings
     public static ImmutableArray<Setting> All { get; } =
     [
         new(Application, "", static value => value) { IsReported = true },
-        Flag(CommitsBeforeDefinition, "off"),
         OneOf("bytea_output", "hex").Lacking("escape"),
         new(ClientEncoding.Setting, "UTF8", ClientEncoding.NameOf, "an encoding such as UTF8, LATIN1 or WIN1252")
         {

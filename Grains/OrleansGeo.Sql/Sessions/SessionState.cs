@@ -13,7 +13,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     /// <summary>Test builds only: an optimistic block may be older than the other statements of its session.</summary>
     public const string BugGoesBack = "optimistic.goes-back-in-time";
 
-    private const string DefinitionsStay = "a change of the schema was not transactional: it stays, and so do the statements before it";
+    private const string DefinitionsStay = "a change of the schema was not transactional: it stays";
 
     private bool _hasDiscarded;
 
@@ -263,17 +263,6 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     /// <summary>Records the locks of tables that the block has, or may have.</summary>
     public void NoteTableLocks(SqlTableLocks? locks) => Block = Block with { TableLocks = locks };
 
-    /// <summary>Records the outcome of the commit before a change of the schema. No savepoint can undo a commit that has failed.</summary>
-    public void NoteCommitBeforeDefinition(bool isCommitted, bool hadWritten)
-    {
-        if (isCommitted)
-        {
-            ForgetTransaction();
-        }
-
-        Block = isCommitted ? Block with { HasDefined = Block.HasDefined || hadWritten } : Block with { Savepoints = [] };
-    }
-
     /// <summary>Records a change of the schema, with its position in the log of the catalog.</summary>
     public void NoteDefinition(long catalogIndex) =>
         Session = Session with { CatalogIndex = catalogIndex, Block = Block with { HasDefined = true } };
@@ -297,7 +286,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
         IsOptimistic = false,
         Remote = null,
         GlobalReads = null,
-        Savepoints = [.. Block.Savepoints.Select(static one => one with { Steps = 0, IsBeforeDefinition = true })],
+        Savepoints = [.. Block.Savepoints.Select(static one => one with { Steps = 0 })],
     };
 
     /// <summary>Executes a statement.</summary>
@@ -494,6 +483,6 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
             LocalSettings = found.LocalSettings,
             HasFailed = false,
         };
-        return Done(statement.Tag, found.IsBeforeDefinition && Block.HasDefined ? DefinitionsStay : null);
+        return Done(statement.Tag);
     }
 }

@@ -4,8 +4,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The part of LOCK TABLE that lets one migration run at a time. It must outlast the commit before a change of a locality, and a change of
-/// leaders. So it is a record in the system range, which excludes only other LOCK TABLE statements.
+/// The part of LOCK TABLE that lets one migration run at a time before <see cref="ClusterVersion.Fourth"/>. An older node commits a block
+/// before some changes of the schema. So this is a record in the system range, which excludes only other LOCK TABLE statements.
 /// <para>
 /// A waiter takes the lock if the node of its holder has restarted, or stays silent. That node may only be cut off, so a holder confirms
 /// its locks before each commit and each change of the schema.

@@ -166,18 +166,6 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
-    public async Task Refusal_after_a_change_that_has_committed_its_block_invites_no_repetition()
-    {
-        var key = _keys.Add("slow", ["admin:shop"], ["requests-per-second=1"]);
-        await using var host = await StartWithKeysAsync(new HandTime());
-        await using var client = await SignInAsync(host, key);
-        const string Half = "SET autocommit_before_ddl = on; BEGIN; CREATE TABLE half (id int)";
-        Assert.Equal("SET, BEGIN, CREATE TABLE, ready T", await client.Query(Half).ReadAsync());
-        Assert.Equal("ERROR 40003, ready E", await client.Parse("SELECT 1").Sync().ReadAsync());
-        Assert.Equal("ERROR 40003, ready E", await client.Query("SELECT 1").ReadAsync());
-    }
-
-    [Fact]
     [Long]
     public async Task Large_result_counts_only_with_its_current_piece_and_can_be_cancelled()
     {
@@ -326,7 +314,7 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     [InlineData(true, "INSERT INTO # VALUES (1); END; TABLE #", "INSERT 0 1, COMMIT, FATAL 28P01, closed")]
     [InlineData(false, "COMMIT; DROP TABLE #; BEGIN", "COMMIT, parsed, bound, FATAL 28P01, closed")]
     [InlineData(true, "COMMIT AND CHAIN", "ERROR 0A000, ready E")]
-    [InlineData(true, "SET autocommit_before_ddl = on; DROP TABLE #", "SET, ERROR 28P01, ready E")]
+    [InlineData(true, "ALTER DATABASE shop SURVIVE ZONE FAILURE", "ERROR 28P01, ready E")]
     public async Task Expired_token_runs_nothing_after_its_transaction(bool isSimple, string text, string end)
     {
         var (clock, table) = (new HandClock(), await shop.NewTableAsync());

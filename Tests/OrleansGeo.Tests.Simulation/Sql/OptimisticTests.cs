@@ -38,7 +38,7 @@ public sealed class OptimisticTests
     public void New_orders_in_a_row_cost_two_round_trips_each()
     {
         // The leases of tables from one transaction would still be moved during the orders, to balance the nodes.
-        Must($"SET autocommit_before_ddl = on; {Tpcc}");
+        Array.ForEach(Tpcc.Split(';'), Must);
         Must("""
             INSERT INTO warehouse VALUES (1, 0.1); INSERT INTO district VALUES (1, 1, 1); INSERT INTO customer VALUES (1, 1, 1, 0);
             INSERT INTO item SELECT i, i FROM generate_series(1, 5) i; INSERT INTO stock SELECT 1, i, 100 FROM item

@@ -115,9 +115,9 @@ public sealed class SqlRepetitionTests
     public void A_repetition_runs_the_parts_after_results_that_were_not_recorded()
     {
         _host.CreateItems("regional");
-        const string Script = "SET autocommit_before_ddl = on; INSERT INTO items (id) VALUES (1) RETURNING repeat('x', 70000); "
-            + "CREATE INDEX ON items (n); UPDATE items SET n = 7";
-        Assert.Equal("2", _host.Define(Script, options: new(TimeSpan.FromMilliseconds(300), "a")).Error?.Facts![SqlFacts.Completed]);
+        const string Script = "BEGIN; INSERT INTO items (id) VALUES (1) RETURNING repeat('x', 70000); COMMIT; "
+            + "BEGIN; CREATE INDEX ON items (n); COMMIT; UPDATE items SET n = 7";
+        Assert.Equal("3", _host.Define(Script, options: new(TimeSpan.FromMilliseconds(300), "a")).Error?.Facts![SqlFacts.Completed]);
         Assert.Contains("committedAt", Send(1, "a", Script).Error!.Facts!.Keys);
         Assert.Equal("7", _host.Query(1, "SELECT n FROM items").Text());
     }

@@ -3,6 +3,7 @@ using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Simulation.Cluster.SimSqlConnection;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -111,13 +112,12 @@ public sealed class SqlSessionTests
 
     [Fact]
     [Long]
-    public void An_error_after_a_change_that_has_committed_its_block_invites_no_repetition()
+    public void An_error_after_a_change_that_has_committed_invites_no_repetition_of_its_pipeline()
     {
-        _far.Run("SET autocommit_before_ddl = on");
         Ok(_host.Query(1, Insert(1)));
         Assert.Null(new SqlClientSession(_host, 1).Query("BEGIN; SELECT FROM items FOR UPDATE").State);
-        Assert.Equal("40003", _far.Query($"BEGIN; {Insert(2)}; CREATE TABLE other (); SELECT FROM items FOR UPDATE NOWAIT").State);
-        Assert.Equal("1; 2", Stored());
+        Assert.Equal("40003", _far.Send(Command("CREATE DATABASE other"), Command("SELECT FROM items FOR UPDATE NOWAIT")).State);
+        Assert.Contains("other", _host.Cluster.View.Databases.Keys);
     }
 
     [Fact]
@@ -152,21 +152,22 @@ public sealed class SqlSessionTests
     [Fact]
     [Long]
     [ShowsPlantedBug(TableLocks.BugTrustsTableLock, "a block has committed after its lock was taken")]
-    public void A_lock_of_a_table_outlasts_changes_of_the_schema_but_not_its_node()
+    public void Beside_older_nodes_a_lock_of_a_table_is_a_record_that_does_not_outlast_its_node()
     {
+        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
         var other = new SqlClientSession(_host, 1);
         Assert.Equal(("25P01", "BEGIN; 42P01"), (_far.Run("LOCK items"), _far.Run("BEGIN; LOCK TABLE nothing")));
-        _far.Run($"ROLLBACK; BEGIN; LOCK TABLE items IN ACCESS EXCLUSIVE MODE; {Insert(1)}; ALTER TABLE items ADD extra int");
+        _far.Run($"ROLLBACK; BEGIN; LOCK TABLE items IN ACCESS EXCLUSIVE MODE; {Insert(1)}");
         Assert.Equal(("BEGIN; 55P03", "ROLLBACK"), (other.Run("BEGIN; LOCK items NOWAIT"), other.Run("END")));
         Assert.Equal(("COMMIT", "BEGIN; LOCK TABLE; COMMIT"), (_far.Run("END"), other.Run("BEGIN; LOCK items NOWAIT; END")));
 
-        Assert.Null(_far.Query("SET autocommit_before_ddl = on; BEGIN; LOCK items; CREATE TABLE later ()").State);
+        Assert.Null(_far.Query("BEGIN; LOCK items").State);
         _host.Cluster.Network.Partition(WanSide.Regions("europe-west1"), CutDirection.Both);
         var (taken, ms) = _host.Measure(() => other.Run("BEGIN; LOCK items"));
         Assert.Equal(("BEGIN; LOCK TABLE", true), (taken, ms > 10_000));
         _host.Cluster.Network.HealAll();
         _host.RunFor(3_000);
-        Assert.True(_far.Run($"{Insert(2)}; COMMIT") == "40003", "a block has committed after its lock was taken");
+        Assert.True(_far.Run($"{Insert(2)}; COMMIT").EndsWith("40001", StringComparison.Ordinal), "a block has committed after its lock was taken");
         Assert.Equal(("ROLLBACK", "BEGIN; 55P03"), (_far.Run("END"), _far.Run("BEGIN; LOCK items NOWAIT")));
     }
 

@@ -28,7 +28,6 @@ public sealed class TableFromQueryTests
             "CREATE TABLE t AS SELECT tablename::text FROM pg_tables",
             "CREATE TABLE t AS SELECT * FROM items AS OF SYSTEM TIME '-1s'",
             "CREATE TABLE t AS WITH gone AS (DELETE FROM items RETURNING id) TABLE gone",
-            "SET autocommit_before_ddl = on; UPDATE items SET n = 1; CREATE TABLE t AS TABLE items",
         ];
 
         Assert.All(refused, text => Assert.Equal("0A000", story.Send(story.Connect(1), text)));

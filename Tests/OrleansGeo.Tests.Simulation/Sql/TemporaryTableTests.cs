@@ -84,7 +84,7 @@ public sealed class TemporaryTableTests
     [InlineData("DROP", "42P01")]
     public void A_caller_that_may_write_rows_loads_them_through_a_temporary_table(string action, string left)
     {
-        var connection = Story.Connect(Europe, "loader", "SET autocommit_before_ddl = on");
+        var connection = Story.Connect(Europe, "loader");
         const string Drop = "DROP TABLE IF EXISTS incoming";
         Assert.Equal("", Write(connection, "BEGIN", Drop, $"CREATE TEMP TABLE incoming (LIKE items) ON COMMIT {action}"));
         var copy = SimSqlConnection.Command("COPY incoming (id, u) FROM STDIN");

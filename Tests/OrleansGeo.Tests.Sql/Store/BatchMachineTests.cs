@@ -78,20 +78,6 @@ public sealed class BatchMachineTests
         """);
 
     [Fact]
-    public void With_the_setting_a_change_of_the_schema_commits_the_block_only_if_it_can_run() => Play("""
-        > SET autocommit_before_ddl = on
-        -> SET; Idle
-        > BEGIN; DELETE FROM a; DROP TABLE b; ROLLBACK
-        admit, admit, run a, commit, define -> BEGIN, a, DROP TABLE, ROLLBACK; Idle
-        > BEGIN; DELETE FROM a; DROP TABLE forbidden
-        admit, admit, run a, roll back -> BEGIN, a, 42501; Failed
-        > ROLLBACK; BEGIN; SAVEPOINT s; DELETE FROM conflicting; DROP TABLE b
-        admit, admit, run conflicting, commit -> ROLLBACK, BEGIN, SAVEPOINT, conflicting, 40001; Failed
-        > ROLLBACK TO s
-        -> 3B001; Failed
-        """);
-
-    [Fact]
     public void Locks_of_tables_are_released_after_the_transaction() => Play("""
         > BEGIN; SELECT FROM a; LOCK TABLE b; ROLLBACK
         run a, lock, roll back, release -> BEGIN, a, LOCK TABLE, ROLLBACK; Idle

@@ -64,15 +64,6 @@ public sealed class SessionStateTests
         commit                                          -> Idle, waits 5ms
         """);
 
-    [Fact]
-    public void A_change_of_the_schema_begins_a_new_transaction_in_the_block() => Play("""
-        BEGIN                   -> InBlock
-        write                   -> InBlock, step 1, written
-        SAVEPOINT a             -> InBlock, step 1, written, a at 1
-        define                  -> InBlock, defined, a at 0
-        write                   -> InBlock, step 1, written, defined, a at 0
-        """);
-
     private void Play(string transcript)
     {
         foreach (var line in transcript.Split('\n').Select(static line => line.Split("->", StringSplitOptions.TrimEntries)))
@@ -105,10 +96,6 @@ public sealed class SessionStateTests
             case "fail":
                 _state.Fail();
                 break;
-            case "define":
-                _state.NoteCommitBeforeDefinition(isCommitted: true, _state.Block.HasWritten);
-                _state.NoteDefinition(catalogIndex: 1);
-                break;
             case "commit" or "roll back":
                 _state.End(isCommitted: input == "commit");
                 break;
@@ -129,7 +116,6 @@ public sealed class SessionStateTests
             block.Steps > 0 ? $"step {block.Steps}" : null,
             block.HasWritten ? "written" : null,
             block.HasOnlyRead ? "only read" : null,
-            block.HasDefined ? "defined" : null,
             block.RollBackTo is { } back ? $"back to {back}" : null,
             .. block.Savepoints.Select(static one => $"{one.Name} at {one.Steps}"),
             _state.IsReadOnly ? "read only" : null,

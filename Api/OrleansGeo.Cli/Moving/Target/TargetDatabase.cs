@@ -12,7 +12,7 @@ internal sealed record TargetDatabase(string Name, ImmutableArray<string> Addres
 
     // They replace the defaults of the database, also those that the move has taken from the source.
     private const string Options = DatabaseConnection.ValueOptions
-        + " -c autocommit_before_ddl=off -c geo.optimistic_transactions=off -c geo.isolation_levels=serializable"
+        + " -c geo.optimistic_transactions=off -c geo.isolation_levels=serializable"
         + " -c check_function_bodies=off -c idle_in_transaction_session_timeout=0 -c client_min_messages=notice";
 
     private bool HasTls => Nodes.Nodes.Any(static node => node.Scheme == Uri.UriSchemeHttps);

@@ -68,11 +68,14 @@ public sealed class SessionListTests
 
     [Fact]
     [Long]
-    public void A_migration_that_has_committed_still_shows_as_the_holder_of_its_table()
+    public void A_block_that_has_only_the_record_of_a_table_shows_as_its_holder()
     {
-        _story.Connect(1, "first", "SET autocommit_before_ddl = on; BEGIN; LOCK items; CREATE TABLE later ()");
+        var first = _story.Connect(1, "first");
+        OlderBuild.Keep(_story.Host, ClusterVersion.TaggedFields);
+        Assert.Equal("", _story.Send(first, "BEGIN; LOCK items"));
+        _story.Host.Cluster.Net.Loses = null;
+        OlderBuild.SetVersion(_story.Host, ClusterVersion.Third);
         _ = _story.Locks.StartWaiting(_story.Connect(2, "second", "BEGIN").Sql, "LOCK items");
-        _story.Host.RunFor(5_000);
         Assert.Equal("second relation first", _story.Waits());
     }
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -9,7 +10,6 @@ namespace OrleansGeo.Tests.Simulation.Sql.Drafts;
 /// <summary>Tests what LOCK TABLE and TRUNCATE exclude.</summary>
 public sealed class LockedTableTests
 {
-    private const string CommitFirst = "SET autocommit_before_ddl = on";
     private const string Lock = "LOCK TABLE items";
 
     private readonly LockStory _story = new();
@@ -62,26 +62,29 @@ public sealed class LockedTableTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(LockTableRun.BugWaitsWithTables, "Expected: Tuple (, 4)")]
-    public void A_second_migration_waits_for_one_that_changes_a_locality()
+    public void A_long_wait_behind_other_work_is_no_deadlock()
     {
         var first = _story.Begin(1, ReadCommitted, Lock);
-        Assert.Equal("", _story.Send(first, CommitFirst));
-        var second = _story.StartWaiting(_story.Connect(Europe), $"BEGIN; {Lock}; SELECT sum(n) FROM items; COMMIT");
-        Assert.Equal("", _story.Send(first, "ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'"));
+        var second = _story.StartWaiting(_story.Connect(4, timeoutSeconds: 60), $"BEGIN; TABLE zonal; {Lock}; SELECT sum(n) FROM items");
+        Host.RunFor(40_000);
 
-        Assert.Equal(("", "4"), (_story.Send(first, "UPDATE items SET n = 1; COMMIT"), _story.Finish(second).Text));
+        Assert.EndsWith("4", _story.Send(first, "UPDATE items SET n = 1; COMMIT") + _story.Finish(second).Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    [Long]
-    public void A_block_with_earlier_work_gives_way_to_one_that_changes_a_locality()
+    [ShowsPlantedBug(LockTableRun.BugTakesRecords, "a lock has outlasted its transaction")]
+    public void A_lock_ends_with_its_transaction_although_its_client_does_not_know_that_yet()
     {
-        const string Change = "RESET autocommit_before_ddl; ALTER TABLE items ADD extra int";
-        var first = _story.Begin(1, ReadCommitted, $"{Lock}; {CommitFirst}; ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'");
-        var second = _story.StartWaiting(_story.Connect(4), $"BEGIN; TABLE regional; {Lock}");
+        var first = _story.Begin(Europe, Serializable, $"SELECT FROM items WHERE id = 1 FOR UPDATE; {Lock}");
+        var node = new NodeId(first.Session.Block!.Transaction!.Node);
+        Assert.NotEqual(Europe, node.Value);
+        Host.Cluster.Net.Model.Partition(WanSide.Nodes(node), CutDirection.Both);
+        Host.RunUntil(() => Host.Cluster.View.Drafts.IsEmpty, 30_000, "the draft stays");
 
-        Assert.Equal(("", "40P01"), (_story.Send(first, $"{Change}; COMMIT"), _story.Finish(second).State));
+        var second = _story.Send(_story.Connect(4), $"BEGIN; SELECT FROM zonal; {Lock}; COMMIT");
+
+        Assert.True(second == "", $"a lock has outlasted its transaction: {second}");
+        Assert.Equal("40001", _story.Send(first, "UPDATE items SET n = 1; COMMIT"));
     }
 
     [Fact]

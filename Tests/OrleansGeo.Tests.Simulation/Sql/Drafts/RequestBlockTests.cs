@@ -42,17 +42,12 @@ public sealed class RequestBlockTests
 
     [Theory]
     [Long]
-    [InlineData($"SET autocommit_before_ddl = on; {Failing}", "23505", "2", "5")]
     [InlineData($"{Add}; CREATE INDEX ON items (n); CREATE DATABASE d; {Failing}", "25001", null, "0")]
     [InlineData($"BEGIN; {Add}; CREATE TABLE t (); COMMIT; {Failing}", "23505", "4", "5")]
-    [InlineData("SET autocommit_before_ddl = on", "0A000", null, "0")]
-    [InlineData($"{Add}; SET autocommit_before_ddl = on", "0A000", null, "0")]
-    [InlineData($"SET autocommit_before_ddl = on; BEGIN; {Add}; CREATE TABLE t (); ROLLBACK", "0A000", null, "0")]
     [InlineData($"BEGIN; {Add}; CREATE DATABASE d; ROLLBACK", "25001", null, "0")]
     [InlineData($"BEGIN; {Add}; DROP TABLE items; ROLLBACK", null, null, "0")]
     [InlineData("BEGIN; DROP TABLE items; ROLLBACK", null, null, "0")]
-    public void Only_a_commit_or_a_change_after_the_setting_ends_the_transaction(
-        string text, string? state, string? completed, string value)
+    public void Only_a_commit_ends_the_transaction(string text, string? state, string? completed, string value)
     {
         var answer = Host.Define(text, options: s_keyed);
 

@@ -161,22 +161,6 @@ public sealed class TransactionalDefinitionTests
             120_000, "something of the draft stays");
     }
 
-    [Theory]
-    [Long]
-    [InlineData("ALTER TABLE items ADD extra int")]
-    [InlineData("ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'")]
-    [InlineData("CREATE DATABASE other")]
-    public void With_autocommit_before_ddl_a_change_commits_the_block_so_far_and_the_rollback_warns(string change)
-    {
-        _far.Run("SET autocommit_before_ddl = on");
-        Assert.Null(_far.Query($"BEGIN; UPDATE items SET n = 1 WHERE id = 1; CREATE TABLE early (); {change}").State);
-        Assert.Equal(("UPDATE 4", SqlSessionStatus.InBlock), (_far.Run("UPDATE items SET n = 2"), _far.Session.Status));
-
-        Assert.Contains("not transactional", _far.Query("ROLLBACK").Results.Single().Notices.Single(), StringComparison.Ordinal);
-
-        Assert.Equal(("1; 0; 0; 0", ""), (_story.Values(), Host.Query(1, "TABLE early").Text()));
-    }
-
     // The keys are rows and index entries.
     private int? CountKeys()
     {

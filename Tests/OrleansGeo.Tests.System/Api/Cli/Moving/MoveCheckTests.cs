@@ -101,7 +101,7 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
             ["(a, b) = (adam, Zoe)", "(id) = (11)", "(id) = (22)", "(id) = (33)", "(id) = (44)", "(id) = (5555)"],
             named.Select(static line => line.Split("the row ")[1].Split(" of ")[0]).Order(StringComparer.Ordinal));
         Assert.Contains("further rows of public.days", said, StringComparison.Ordinal);
-        Assert.DoesNotContain("autocommit_before_ddl", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("divide the transaction", said, StringComparison.Ordinal);
         await move.Start("--check", "--leave-out", "the row (id) = (11) of public.odd").EndsWithAsync(ExitCodes.Usage);
     }
 
