@@ -62,6 +62,9 @@ internal sealed class SnapshotReceiver
     /// <summary>True from an offer until the snapshot is complete or abandoned.</summary>
     public bool IsReceiving { get; private set; }
 
+    /// <summary>True if the source has neither sent a part nor repeated its offer for about 20 seconds.</summary>
+    public bool IsSourceSilent => IsReceiving && _attempts > BackoffMax;
+
     /// <summary>The first log index needed after the snapshot being received; null if none is being received.</summary>
     public LogIndex? NeededFrom => IsReceiving ? (_point?.Index ?? _atLeast).Next : null;
 

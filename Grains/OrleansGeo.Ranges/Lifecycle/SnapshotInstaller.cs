@@ -16,6 +16,9 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
     /// <summary>Test builds only: a snapshot that cannot be installed is requested again and again, and keeps its turn.</summary>
     public const string BugRefusedKeepsTurn = "snapshots.refused-keeps-turn";
 
+    /// <summary>Test builds only: an empty replica waits for minutes for the snapshot of a range that was removed.</summary>
+    public const string BugAwaitsSilentSource = "snapshots.awaits-silent-source";
+
     // Long enough for a sender of an older build to forget the request.
     private const long RefusedMicros = SnapshotSender.IdleMicros + 2_000_000;
     private const long RecentSnapshotMicros = 30_000_000;
@@ -38,9 +41,10 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
 
     /// <summary>
     /// True while a leader is expected to send a snapshot: one is being fetched, or this replica was created a moment ago. A leader that
-    /// was known before may not lead any more.
+    /// was known before may not lead any more, and a silent one may have removed the range.
     /// </summary>
-    public bool IsAwaited => replica.Core.Leader.IsSome && (IsFetching || node.Clock.Mono() < startGraceEnds);
+    public bool IsAwaited => replica.Core.Leader.IsSome && (IsFetching || node.Clock.Mono() < startGraceEnds)
+        && (!_receiver.IsSourceSilent || PlantedBug.Is(BugAwaitsSilentSource));
 
     /// <summary>True shortly after a snapshot or a start, while the entries after the snapshot may still be on their way.</summary>
     public bool IsRecent => node.Clock.Mono() < MonoTime.Max(_installedAt, startGraceEnds).AddMicros(RecentSnapshotMicros);

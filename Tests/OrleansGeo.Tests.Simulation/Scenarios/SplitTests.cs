@@ -59,6 +59,31 @@ public sealed class SplitTests
     }
 
     [Fact]
+    [Long]
+    [ShowsPlantedBug(SnapshotInstaller.BugAwaitsSilentSource, "the empty replica stays")]
+    public void A_new_replica_is_removed_when_a_purge_overtakes_its_snapshot()
+    {
+        var range = _host.RangeOf(ScenarioHost.Zonal);
+        var added = NodeId.None;
+        _host.Cluster.Net.Loses = (envelope, message) =>
+        {
+            var isLost = message is SnapshotFetch fetch && fetch.Range == range.Id;
+            added = isLost ? envelope.From : added;
+            return isLost;
+        };
+
+        // The replica also misses that its leader is gone.
+        _host.Cluster.Net.Delays = message => message is Message sent && sent.Range == range.Id && sent.To == added ? 3_600_000_000 : 0;
+        Answers.Ok(_host.Ask(1, store => store.ChangeNodeAsync(
+            $"{range.Configuration.NonVoters[0]}", NodeLifecycleAction.Leave, true, RequestOptions.Default, CancellationToken.None)));
+        _host.RunUntil(() => added.IsSome, 10_000, "no snapshot is requested");
+
+        Answers.Ok(_host.Ask(1, store => store.PurgeTableAsync(ScenarioHost.Zonal, RequestOptions.Default, CancellationToken.None)));
+
+        _host.RunUntil(() => !_host.NodeOf(added).Replicas.ContainsKey(range.Id), 50_000, "the empty replica stays");
+    }
+
+    [Fact]
     public void A_large_range_with_one_row_asks_for_a_split_once_it_has_more()
     {
         var host = new ScenarioHost(43, static options => options with { SplitBytes = 16 << 10 }, syncMicros: 200);
