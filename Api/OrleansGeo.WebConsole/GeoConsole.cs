@@ -135,6 +135,7 @@ public static class GeoConsole
             http.Request.Query.ToDictionary(static pair => pair.Key, static pair => pair.Value.ToString(), StringComparer.Ordinal),
             http.RequestAborted)
         {
+            CalledStore = http.RequestServices.GetRequiredService<IGeoStore>(),
             MayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null,
             MayAdministrate = ApiKeyAuthentication.Refusal(http, EndpointRight.AdminAll, null) is null,
         };

@@ -24,6 +24,9 @@ public sealed record PageContext(
     /// <summary>Whether the viewer's API key may operate the cluster.</summary>
     internal bool MayAdministrate { get; init; }
 
+    /// <summary>The store of the called node, for reads whose cost is shown. In the demo, <see cref="Source"/> may use another.</summary>
+    internal IGeoStore CalledStore { get; init; } = Source.Store;
+
     /// <summary>The places of the regions on maps, in their order.</summary>
     public ImmutableArray<Point> Places => _places.Value;
 

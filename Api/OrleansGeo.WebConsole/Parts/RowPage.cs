@@ -22,7 +22,7 @@ internal sealed record RowPage(GeoResult<ScanPage> Result, int Skipped, string? 
         for (var skipped = 0; ;)
         {
             var part = scan with { Limit = left > 0 ? Math.Min(left, GeoLimits.PageRowsMax) : scan.Limit, PageToken = token };
-            var result = await page.Source.Store.ScanAsync(
+            var result = await page.CalledStore.ScanAsync(
                 new(table.Database, table.Spec.Name), part, bound, PageContext.Options, page.Cancellation);
 
             // The first request chooses the timestamp, so only it knows how old the rows are.

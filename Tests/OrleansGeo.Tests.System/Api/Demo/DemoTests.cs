@@ -30,6 +30,23 @@ public sealed class DemoTests(DemoFixture demo)
     }
 
     [Fact]
+    public async Task Console_of_a_node_shows_the_cost_of_rows_from_that_node()
+    {
+        using (var client = new DemoClient())
+        {
+            await Movr.EnsureAsync(demo.Host, client, TestContext.Current.CancellationToken);
+        }
+
+        var europe = demo.Host.Cluster.Nodes.First(static node => node.Record.Region == "europe-west1");
+        var address = new Uri(europe.Address, "/console/tables/movr/payments/rows");
+
+        await Eventually.GetAsync(
+            "a page in Europe shows one round trip for rows in America",
+            () => demo.UntilAsync(address, static reply => reply.StatusCode == HttpStatusCode.OK),
+            static page => page.Contains("1 round trip", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Printed_commands_work_in_order()
     {
         using (var client = new DemoClient())
