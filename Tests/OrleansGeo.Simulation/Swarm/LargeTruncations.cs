@@ -13,7 +13,11 @@ internal sealed class LargeTruncations : BatchFeature
     private const string ReplacedForSize = "tables replaced by TRUNCATE for their size";
     private const string Repeated = "repeated truncations";
 
+    // The deletion of more rows, one round trip after the other, can take longer than the timeout of any request.
+    private const int SlowBatchesMax = 5;
+
     private readonly List<(string Key, string Text)> _answered = [];
+    private int _batchesInTable;
 
     public override double Chance => 0.1;
 
@@ -21,19 +25,29 @@ internal sealed class LargeTruncations : BatchFeature
 
     protected override int Cache => 5;
 
+    // These features take a round trip for every row or two.
+    private bool WritesSlowly => Run.Options.Features.Any(static one => one is RecordsWithSpans or HeavyRows);
+
     public override async Task SetUpAsync()
     {
         await base.SetUpAsync();
-
-        // These features would take a round trip for every row or two.
-        if (!HasLongRequests && !Run.Options.Features.Any(static one => one is RecordsWithSpans or HeavyRows) && Prng.Chance(0.7))
+        if (!HasLongRequests && !WritesSlowly && Prng.Chance(0.7))
         {
             await ExecuteAsync($"INSERT INTO t (id, n) SELECT -i, 0 FROM generate_series(1, {LargeTruncation.DeletedRowsMax * 6 / 5}) i");
         }
     }
 
     public override Task RunAsync() =>
-        Task.WhenAll(RepeatAsync(3_000, TruncateAsync), RepeatAsync(1_200, InsertAsync), RepeatAsync(1_200, ReadAsync));
+        Task.WhenAll(RepeatAsync(3_000, TruncateAsync), RepeatAsync(1_200, FillAsync), RepeatAsync(1_200, ReadAsync));
+
+    private async Task FillAsync()
+    {
+        if (!WritesSlowly || _batchesInTable < SlowBatchesMax)
+        {
+            _batchesInTable++;
+            await InsertAsync();
+        }
+    }
 
     private async Task TruncateAsync()
     {
@@ -53,7 +67,9 @@ internal sealed class LargeTruncations : BatchFeature
         var (before, restarts) = (TableId, _answered.Count > 0 && Prng.Chance(0.7));
         var text = restarts ? "TRUNCATE t RESTART IDENTITY" : "TRUNCATE t";
         Run.Note(text);
+        var removed = _batchesInTable;
         var isDone = await (Prng.Chance(0.6) ? TruncateByRequestAsync(text) : TruncateInTransactionAsync(text));
+        _batchesInTable -= isDone ? removed : 0;
         if (isDone && TableId != before)
         {
             Run.World.Count(Replaced);
