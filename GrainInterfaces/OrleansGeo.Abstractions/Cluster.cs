@@ -30,17 +30,6 @@ public enum NodeLifecycleAction : byte
     Leave = 2,
 }
 
-/// <summary>The previous name of <see cref="NodeLifecycleAction"/>.</summary>
-[Obsolete("Use NodeLifecycleAction.")]
-public enum NodeWish : byte
-{
-    /// <summary>See <see cref="NodeLifecycleAction.Drain"/>.</summary>
-    Drain = 1,
-
-    /// <summary>See <see cref="NodeLifecycleAction.Leave"/>.</summary>
-    Leave = 2,
-}
-
 /// <summary>A node as seen from the called one.</summary>
 /// <param name="Name">The stable name of the node.</param>
 /// <param name="Id">The id of the node.</param>

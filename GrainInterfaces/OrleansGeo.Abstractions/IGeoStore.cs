@@ -44,15 +44,7 @@ public partial interface IGeoStore
     /// </summary>
     Task<GeoResult<NodeInfo>> ChangeNodeAsync(
         string node, NodeLifecycleAction action, bool isWanted, RequestOptions options, CancellationToken cancellation) =>
-#pragma warning disable CS0618 // Older implementations of this interface have only the older overload.
-        ChangeNodeAsync(node, (NodeWish)action, isWanted, options, cancellation);
-#pragma warning restore CS0618
-
-    /// <summary>Drains or decommissions a node, or takes that back.</summary>
-    [Obsolete("Use the overload with NodeLifecycleAction.")]
-    Task<GeoResult<NodeInfo>> ChangeNodeAsync(
-        string node, NodeWish wish, bool isWanted, RequestOptions options, CancellationToken cancellation) =>
-        AskAsync(new ChangeNode(node, (NodeLifecycleAction)wish, isWanted), options, cancellation);
+        AskAsync(new ChangeNode(node, action, isWanted), options, cancellation);
 
     /// <summary>
     /// Gives the one restart permit of the cluster to a node, or takes it back. It is refused with <c>restart-not-safe</c> while another

@@ -20,7 +20,7 @@ public sealed partial class OpenApiContentTests
     [
         "cancelSession", "terminateSession", "cancelDatabaseSession", "terminateDatabaseSession",
         "addRegion", "cancelOperation", "commitTransaction", "decommissionNode", "drainNode", "pauseOperation", "resumeOperation",
-        "deleteRows", "purgeDatabase", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "validateForeignKey",
+        "deleteRows", "purgeDatabase", "purgeTable", "recoverRanges", "takeRestartPermit", "validateForeignKey",
         "verifyBackup", "verifyIndex", "verifyReplicas",
     ];
 

@@ -44,8 +44,6 @@ public sealed class OperationTests : IAsyncLifetime
         (await _api.SendAsync("DELETE", $"{Geo}/regions/us-west1?force=true")).IsProblem(422, "region-is-alive", "force");
         (await _api.SendAsync("DELETE", $"{Geo}/regions/us-west1?force=maybe")).IsProblem(400, "bad-parameter", "force");
         (await _api.SendAsync("DELETE", $"{Geo}/regions/europe-west1?force=true")).Is(202);
-        (await _api.SendAsync("POST", $"{Geo}/start-anew")).IsProblem(422, "nothing-lost", "database");
-        (await _api.SendAsync("POST", $"{Geo}/start-anew?empty=perhaps")).IsProblem(400, "bad-parameter", "empty");
         (await _api.SendAsync("POST", $"{Geo}/recover")).IsProblem(422, "nothing-lost", "database");
         (await _api.SendAsync("POST", $"{Geo}/recover?empty=perhaps")).IsProblem(400, "bad-parameter", "empty");
     }

@@ -39,8 +39,6 @@ internal static class PlacementEndpoints
                 + "which writes may be missing",
                 RequestShape.Write.With("empty"))
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
-        group.MapPost("/start-anew", Recover).Describe("startAnew", "The former name of recover", RequestShape.Write.With("empty"))
-            .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
         group.MapPut("/superRegions/{superRegion}", SetSuperRegion)
             .Describe(
                 "setSuperRegion", "Creates or changes a super region. Data whose home is in a super region does not leave it",

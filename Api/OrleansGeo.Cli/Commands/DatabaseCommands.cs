@@ -127,7 +127,7 @@ internal static class DatabaseCommands
             session => OperationCommands.BeginAsync(
                 session,
                 RestRequest.Post(RestPath.WithQuery(
-                    PathOf(session.Get(database), "start-anew"), ("empty", session.Get(empty) ? "true" : null))),
+                    PathOf(session.Get(database), "recover"), ("empty", session.Get(empty) ? "true" : null))),
                 wait), database, empty, wait);
     }
 

@@ -9,12 +9,6 @@ namespace OrleansGeo.Wire;
 /// </summary>
 public abstract partial class RemoteGeoStore : IForwardingStore
 {
-    /// <inheritdoc />
-    [Obsolete("Use the overload with NodeLifecycleAction.")]
-    public Task<GeoResult<NodeInfo>> ChangeNodeAsync(
-        string node, NodeWish wish, bool isWanted, RequestOptions options, CancellationToken cancellation) =>
-        ChangeNodeAsync(node, (NodeLifecycleAction)wish, isWanted, options, cancellation);
-
     /// <summary>Sends a request to <see cref="StoreWire.AnswerAsync"/> of a node and returns the response.</summary>
     /// <param name="area">The part of the store that handles the request.</param>
     /// <param name="subject">What the request is about: the table as <c>database/table</c>, the database, or an empty string.</param>

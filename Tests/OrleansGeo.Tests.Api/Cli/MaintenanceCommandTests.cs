@@ -80,7 +80,7 @@ public sealed class MaintenanceCommandTests(VirtualNodes nodes) : IClassFixture<
         await CreateAsync("whole", "id:string");
         Assert.Contains("majority", await _geo.FailAsync(ExitCodes.Failed, "db", "rebuild", "whole"), StringComparison.Ordinal);
         Assert.EndsWith(
-            "/v1/databases/whole/start-anew?empty=true'\n", await _geo.OkAsync("db", "rebuild", "whole", "--empty", "--curl"),
+            "/v1/databases/whole/recover?empty=true'\n", await _geo.OkAsync("db", "rebuild", "whole", "--empty", "--curl"),
             StringComparison.Ordinal);
     }
 

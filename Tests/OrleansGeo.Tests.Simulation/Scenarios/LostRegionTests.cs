@@ -141,7 +141,7 @@ public sealed class LostRegionTests
         _host.RunFor(15_000);
         var stuck = Get(dropped);
         Assert.Equal((OperationState.Running, 2), (stuck.State, stuck.Lost.Length));
-        Assert.Contains("start-anew?empty=true", stuck.Waits!, StringComparison.Ordinal);
+        Assert.Contains("recover?empty=true", stuck.Waits!, StringComparison.Ordinal);
 
         Done(StartAnew(empty: true));
         Assert.Equal(5, Missing(4, "gone", 5));

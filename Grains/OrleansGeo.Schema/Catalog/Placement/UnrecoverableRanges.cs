@@ -38,13 +38,13 @@ internal sealed class UnrecoverableRanges(GatewayServices core, string database)
     public string WhatHelps(RangeDescriptor range) =>
         !QuorumRecoveryRules.HasLostQuorum(range.Configuration, IsGone) ?
             "it has no quorum and serves nothing until more of its nodes are back. If they will not return, drop their region by force, or "
-            + $"decommission them (POST /v1/nodes/{{node}}/decommission) and then POST /v1/databases/{database}/start-anew"
+            + $"decommission them (POST /v1/nodes/{{node}}/decommission) and then POST /v1/databases/{database}/recover"
         : AwaitedFor(range) is { IsSome: true } awaited ?
             $"its recovery waits until {core.View.NameOf(awaited)} returns, which may have most of its data, or counts as dead; if it "
             + "will not return, decommission it"
         : range.Configuration.Members().All(IsGone) ?
             "no replica of it survived, and it serves nothing until its nodes are back. To give up its data and begin empty: "
-            + $"POST /v1/databases/{database}/start-anew?empty=true"
+            + $"POST /v1/databases/{database}/recover?empty=true"
         : "it is being recovered";
 
     private bool IsGone(NodeId node) => !core.Host.IsLive(node) && (!core.View.Nodes.TryGetValue(node, out var record)

@@ -26,13 +26,6 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         "Tables", "WebConsole",
     ];
 
-    // The other packages of version 0.1.0.
-    private static readonly string[] s_formerPackages =
-    [
-        "BackupLocations", "Consensus", "Files", "Hosting", "Localities", "Membership", "Placement", "Primitives", "Protocol", "Ranges",
-        "Schema", "Storage", "Transactions",
-    ];
-
     [Fact]
     public void Every_library_is_in_one_package_with_its_dependencies()
     {
@@ -51,18 +44,8 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
     }
 
     [Fact]
-    public void Program_that_references_the_former_packages_builds()
-    {
-        var former = Nuspecs("compatibility").ToList();
-        Assert.Equal(Ids(s_formerPackages), former.Select(static package => package.Id).Order(StringComparer.Ordinal));
-        foreach (var (id, metadata, files) in former)
-        {
-            Assert.DoesNotContain(files, static file => file.EndsWith(".dll", StringComparison.Ordinal));
-            var whole = Assert.Single(DependenciesOf(metadata));
-            Assert.Contains($"lib/net11.0/{id}.dll", Nuspecs().Single(package => package.Id == whole).Files);
-        }
-
-        packed.Run(Project("former", Ids(s_formerPackages), """
+    public void Program_uses_the_types_of_all_assemblies_in_its_packages() => packed.Run(
+        Project("parts", Ids(["Api", "Clustering", "Grains"]), """
             using OrleansGeo.Api;
             using OrleansGeo.Api.Access;
             using OrleansGeo.Grains;
@@ -77,7 +60,6 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
             builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenLocalhost(1, listen => listen.UseGeoHttps("a.crt", "a.key")));
             builder.Build().MapGet("/", () => $"{Datum.FromInt64(1)} {HlcTimestamp.Zero}").Needs(EndpointRight.ReadAll);
             """), "dotnet", "build");
-    }
 
     [Fact]
     public void Packages_have_a_description_a_readme_documentation_and_symbols()
@@ -226,9 +208,9 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         return output;
     }
 
-    private IEnumerable<(string Id, XElement Metadata, IReadOnlyList<string> Files)> Nuspecs(string folder = "")
+    private IEnumerable<(string Id, XElement Metadata, IReadOnlyList<string> Files)> Nuspecs()
     {
-        foreach (var path in Directory.GetFiles(Path.Combine(packed.Packages, folder), "*.nupkg"))
+        foreach (var path in Directory.GetFiles(packed.Packages, "*.nupkg"))
         {
             using var package = ZipFile.OpenRead(path);
             using var nuspec = package.Entries.Single(static entry => entry.Name.EndsWith(".nuspec", StringComparison.Ordinal)).Open();

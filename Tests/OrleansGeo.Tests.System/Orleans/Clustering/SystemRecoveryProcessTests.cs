@@ -63,7 +63,7 @@ public sealed class SystemRecoveryProcessTests(PostgresFixture fixture) : IDispo
         await InitAsync([]);
 
         survivor = Start(nodes[2]);
-        await SendAsync(HttpMethod.Post, "/v1/databases/geo/start-anew", null, $"{Rows}/before");
+        await SendAsync(HttpMethod.Post, "/v1/databases/geo/recover", null, $"{Rows}/before");
         await SendAsync(HttpMethod.Get, $"{Rows}/before", null);
         await survivor.UntilAsync("the record of n1 is removed", async () =>
             await TrySendAsync(nodes[2], HttpMethod.Get, "/v1/nodes", null) is { } all
