@@ -167,7 +167,8 @@ public sealed class SqlSessionTests
         Assert.Equal(("BEGIN; LOCK TABLE", true), (taken, ms > 10_000));
         _host.Cluster.Network.HealAll();
         _host.RunFor(3_000);
-        Assert.True(_far.Run($"{Insert(2)}; COMMIT").EndsWith("40001", StringComparison.Ordinal), "a block has committed after its lock was taken");
+        var end = _far.Run($"{Insert(2)}; COMMIT");
+        Assert.True(end.EndsWith("40001", StringComparison.Ordinal), "a block has committed after its lock was taken");
         Assert.Equal(("ROLLBACK", "BEGIN; 55P03"), (_far.Run("END"), _far.Run("BEGIN; LOCK items NOWAIT")));
     }
 
