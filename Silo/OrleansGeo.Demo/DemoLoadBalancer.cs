@@ -1,10 +1,11 @@
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
+using Yarp.ReverseProxy.Forwarder;
 
 namespace OrleansGeo.Demo;
 
@@ -16,6 +17,13 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
 {
     /// <summary>The response header that names the node that handled the request.</summary>
     public const string ForwardedHeader = "Geo-Forwarded-To";
+
+    // An import, an export or a feed may be silent for any time.
+    private static readonly ForwarderRequestConfig s_forwarding = new()
+    {
+        ActivityTimeout = Timeout.InfiniteTimeSpan,
+        Version = HttpVersion.Version11,
+    };
 
     private readonly HttpMessageInvoker _client = new(new SocketsHttpHandler
     {
@@ -39,7 +47,7 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
         var health = new BackendHealth(cluster, options.FrontRegion);
         var loadBalancer = new DemoLoadBalancer(health);
         loadBalancer._port = await HttpPort.StartAsync(
-            listener, static services => services.AddRouting(), app => loadBalancer.Map(app, cluster));
+            listener, static services => services.AddRouting().AddHttpForwarder(), app => loadBalancer.Map(app, cluster));
         loadBalancer._sql = new(sqlListener, health);
         return loadBalancer;
     }
@@ -82,26 +90,26 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
             return;
         }
 
-        var body = await ForwardedBody.ReadAsync(http.Request);
+        var mayRepeat = await RepeatableRequests.PrepareAsync(http.Request);
 
         // The nodes share one process, so a busy machine makes all of them miss a health check.
-        while (!await TryAllAsync(http, body))
+        while (!await TryAllAsync(http, mayRepeat))
         {
             await Task.Delay(BackendHealth.Interval, http.RequestAborted);
         }
     }
 
     // Returns false, without a response, if the only nodes that are left are silent.
-    private async Task<bool> TryAllAsync(HttpContext http, ForwardedBody body)
+    private async Task<bool> TryAllAsync(HttpContext http, bool mayRepeat)
     {
         var isAnySilent = false;
         foreach (var backend in health.Ranked().ToArray())
         {
-            switch (await TryAsync(http, backend, body))
+            switch (await TryAsync(http, backend, mayRepeat))
             {
                 case Attempt.Answered:
                     return true;
-                case Attempt.Sent or Attempt.Silent when !body.MayRepeat:
+                case Attempt.Sent or Attempt.Silent when !mayRepeat:
                     await Problem(GeoErrorKind.OutcomeUnknown, "node-lost", $"{backend.Node.Record.Name} failed before it answered.")
                         .ExecuteAsync(http);
                     return true;
@@ -119,76 +127,32 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
         return !isAnySilent;
     }
 
-    private async Task<Attempt> TryAsync(HttpContext http, Backend backend, ForwardedBody body)
+    private async Task<Attempt> TryAsync(HttpContext http, Backend backend, bool mayRepeat)
     {
-        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(
-            http.RequestAborted, body.MayRepeat ? backend.Lost : CancellationToken.None);
-        using var request = Copy(http, backend, body);
-        HttpResponseMessage response;
-        try
+        if (mayRepeat)
         {
-            response = await _client.SendAsync(request, cancel.Token);
-        }
-        catch (HttpRequestException failed) when (failed.HttpRequestError == HttpRequestError.ConnectionError && !body.IsStarted)
-        {
-            return Attempt.NotSent;
-        }
-        catch (Exception failed) when (failed is HttpRequestException or OperationCanceledException
-            && !http.RequestAborted.IsCancellationRequested)
-        {
-            return failed is OperationCanceledException ? Attempt.Silent : Attempt.Sent;
+            http.Request.Body.Position = 0;
         }
 
-        using (response)
+        using var silence = new CancellationTokenSource();
+        await using var watching = (mayRepeat ? backend.Lost : CancellationToken.None).Register(silence.Cancel);
+        var error = await http.RequestServices.GetRequiredService<IHttpForwarder>().SendAsync(
+            http, backend.Node.Address.GetLeftPart(UriPartial.Authority), _client, s_forwarding,
+            new NodeTransformer(backend.Node.Record.Name, watching), silence.Token);
+        if (error is ForwarderError.None or ForwarderError.RequestBodyClient
+            || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
         {
-            http.Response.StatusCode = (int)response.StatusCode;
-            Copy(response.Headers, http.Response.Headers);
-            Copy(response.Content.Headers, http.Response.Headers);
-            http.Response.Headers[ForwardedHeader] = backend.Node.Record.Name;
-            await response.Content.CopyToAsync(http.Response.Body, http.RequestAborted);
+            return Attempt.Answered;
         }
 
-        return Attempt.Answered;
-    }
-
-    private static HttpRequestMessage Copy(HttpContext http, Backend backend, ForwardedBody body)
-    {
-        // A row key may contain %2F and dots, so forward the target unchanged.
-        var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var target = raw.StartsWith('/') ? raw : http.Request.Path + http.Request.QueryString.ToString();
-        var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
-        var address = new Uri(backend.Node.Address.GetLeftPart(UriPartial.Authority) + target, options);
-        var request = new HttpRequestMessage(new(http.Request.Method), address)
+        http.Response.Clear();
+        return http.GetForwarderErrorFeature()!.Exception switch
         {
-            Content = body.ToContent(),
+            HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } => Attempt.NotSent,
+            var failure when failure is OperationCanceledException || silence.IsCancellationRequested => Attempt.Silent,
+            _ => Attempt.Sent,
         };
-        foreach (var (name, values) in http.Request.Headers)
-        {
-            // The check of browser origins was done here: browsers know the address of the load balancer, not that of the node.
-            if (!IsHopByHop(name) && name != HeaderNames.Host && !ForeignPages.IsOfPage(name)
-                && !request.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values))
-            {
-                request.Content?.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values);
-            }
-        }
-
-        return request;
     }
-
-    private static void Copy(System.Net.Http.Headers.HttpHeaders from, IHeaderDictionary to)
-    {
-        foreach (var (name, values) in from.NonValidated)
-        {
-            if (!IsHopByHop(name))
-            {
-                to[name] = values.ToArray();
-            }
-        }
-    }
-
-    // RFC 9110 §7.6.1.
-    private static bool IsHopByHop(string name) => name.ToUpperInvariant() is
-        "CONNECTION" or "KEEP-ALIVE" or "PROXY-CONNECTION" or "TE" or "TRAILER" or "TRANSFER-ENCODING" or "UPGRADE";
 
     private static GeoProblem Problem(GeoErrorKind kind, string code, string detail) => new(new GeoError(kind, code, detail));
 
@@ -198,5 +162,37 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
         NotSent,
         Sent,
         Silent,
+    }
+
+    // Once a node has begun its answer, no other can replace it. So its health is no longer watched.
+    private sealed class NodeTransformer(string node, CancellationTokenRegistration watching) : HttpTransformer
+    {
+        public override async ValueTask TransformRequestAsync(
+            HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
+        {
+            await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
+
+            // The check of browser origins was done here: browsers know the address of the load balancer, not that of the node.
+            proxyRequest.Headers.Host = null;
+            foreach (var name in httpContext.Request.Headers.Keys.Where(ForeignPages.IsOfPage))
+            {
+                proxyRequest.Headers.Remove(name);
+            }
+
+            // A row key may contain %2F and dots, so forward the target unchanged.
+            if (httpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget is ['/', ..] target)
+            {
+                proxyRequest.RequestUri =
+                    new(destinationPrefix + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+            }
+        }
+
+        public override ValueTask<bool> TransformResponseAsync(
+            HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
+        {
+            watching.Unregister();
+            httpContext.Response.Headers[ForwardedHeader] = node;
+            return base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
+        }
     }
 }

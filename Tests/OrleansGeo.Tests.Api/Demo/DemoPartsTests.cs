@@ -111,7 +111,7 @@ public sealed class DemoPartsTests
             http.Request.Headers[header] = "x";
         }
 
-        Assert.Equal(expected, (await ForwardedBody.ReadAsync(http.Request)).MayRepeat);
+        Assert.Equal(expected, await RepeatableRequests.PrepareAsync(http.Request));
     }
 
     [Fact]
