@@ -10,20 +10,31 @@ internal delegate Task<GeoResult<WriteResult>> WriteOfBatch(RequestState scope, 
 /// a read. Each such answer raises the limit by three. So all writes that are done take only three round trips together, and leave the rest
 /// of the time to the others.
 /// </para>
+/// <para>
+/// In an oversized range, writes that then fail can take all turns for a moment, such as inserts of existing rows. They would do so in
+/// every attempt, so the writes that got no turn try once more.
+/// </para>
 /// </summary>
 internal sealed class RowBatch(
     GatewayServices core, RequestState scope, TableRef table, ImmutableArray<RowWrite> writes, WriteOfBatch write)
 {
+    /// <summary>Test builds only: the failing writes of a batch keep its other writes out of an oversized range.</summary>
+    public const string BugFailuresTakeAllTurns = "batches.failures-take-all-turns";
+
     private const int ParallelMin = 64;
     private const int ParallelMax = 1_024;
     private const int WorkersPerReplay = 3;
     private const int LargeWriteBytes = 8 << 10;
+
+    // No write waits longer for its turn.
+    private static readonly TimeSpan s_turnTime = TimeSpan.FromSeconds(1);
 
     private readonly GeoResult<WriteResult>[] _results = new GeoResult<WriteResult>[writes.Length];
     private readonly RequestState[] _scopes = [.. writes.Select(_ => scope.ForkWrite())];
     private readonly Dictionary<Key, Task> _lastOfRow = [];
     private readonly HlcTimestamp _begun = core.Host.Clock;
     private Task _last = Task.CompletedTask;
+    private Task? _turnsReturned;
     private int _workers;
     private int _next;
 
@@ -94,10 +105,23 @@ internal sealed class RowBatch(
             {
                 _results[position] = await write(part, position);
             }
-            while (await core.FollowSchemaAsync(part, _results[position].Error));
+            while (await core.FollowSchemaAsync(part, _results[position].Error) || await AwaitTurnsAsync(_results[position].Error));
         }
 
         part.Finish();
+    }
+
+    // Returns true if a write is to be tried again. All writes share one pause, so a batch takes at most that much longer.
+    private async ValueTask<bool> AwaitTurnsAsync(GeoError? error)
+    {
+        if (!GatewayServices.IsSlowed(error) || scope.IdempotencyKey is null || _turnsReturned is { IsCompleted: true }
+            || scope.Remaining < 2 * s_turnTime || PlantedBug.Is(BugFailuresTakeAllTurns))
+        {
+            return false;
+        }
+
+        await (_turnsReturned ??= core.PauseAsync(scope, s_turnTime));
+        return true;
     }
 
     private static GeoError NotBegun { get; } = GatewayServices.Deadline(

@@ -345,6 +345,9 @@ internal sealed class GatewayServices
             : overloaded.IsOutOfMemory ? NodeMemory.ReplicaIsFull
             : new(GeoErrorKind.Overloaded, "overloaded", $"a queue is full: {overloaded.Queue}; nothing was done", RetryAfterMs: 100);
 
+    /// <summary>True for the error of a write that got no turn in an oversized range.</summary>
+    public static bool IsSlowed(GeoError? error) => error?.Code == RangeTooLarge.Code;
+
     private static GeoError RangeTooLarge { get; } = new(
         GeoErrorKind.Overloaded,
         "range-too-large",

@@ -9,6 +9,9 @@ namespace OrleansGeo.Localities;
 internal sealed class TransactionAttempt(
     GatewayServices core, IntentResolver resolver, RequestState scope, WritePlan plan, TransactionTag tag, RequestName request)
 {
+    /// <summary>Test builds only: the repeat of a committed transaction needs a turn in an oversized range.</summary>
+    public const string BugSlowsRepeats = "transactions.slows-repeats";
+
     // A write that passes announced intents resolves them in its own entry, which must stay small.
     private const int AnnouncedBytesMax = 32 << 10;
 
@@ -134,6 +137,19 @@ internal sealed class TransactionAttempt(
         if (end.Outcome is RangeOutcome.Written or RangeOutcome.Refused or RangeOutcome.Claimed or RangeOutcome.RequestMismatch)
         {
             RequestOutcome ??= end;
+        }
+    }
+
+    /// <summary>
+    /// Looks for <see cref="RequestOutcome"/> if an oversized range has refused intents, which it does without a look at the record. A
+    /// request that has its outcome needs no turn.
+    /// </summary>
+    public async ValueTask FindOutcomeIfSlowedAsync()
+    {
+        if (RequestOutcome is null && request.IsSome && GatewayServices.IsSlowed(Error) && !PlantedBug.Is(BugSlowsRepeats))
+        {
+            var end = await core.AskAsync(scope, tag.Anchor, IdempotencyLookup.FindRecord(tag.Anchor, request));
+            RequestOutcome = end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { IsRecorded: true } ? end : null;
         }
     }
 

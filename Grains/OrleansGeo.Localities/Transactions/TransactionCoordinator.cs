@@ -396,7 +396,7 @@ internal sealed class TransactionCoordinator(
         }
 
         resolver.Abandon(attempt);
-
+        await attempt.FindOutcomeIfSlowedAsync();
         return attempt.RequestOutcome is { } outcome ? await AnswerFromOutcomeAsync(outcome) : EndOrRetry(attempt.Error);
     }
 

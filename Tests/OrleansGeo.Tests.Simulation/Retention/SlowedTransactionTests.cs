@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -61,6 +62,44 @@ public sealed class SlowedTransactionTests
         var refused = _host.Ask(1, store => store.WriteRowAsync(ScenarioHost.Zonal, insert, new(TimeSpan.FromSeconds(3), "once"), default));
         Assert.Equal(GeoErrorKind.AlreadyExists, refused.Error?.Kind);
         Assert.Null(_host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(TransactionAttempt.BugSlowsRepeats, TooLarge)]
+    public void The_repeat_of_a_committed_transaction_needs_no_turn()
+    {
+        ImmutableArray<TransactionWrite> writes = [Put(ScenarioHost.Zonal, "k", s_forFiveSeconds), Put(ScenarioHost.Regional, "k", "v")];
+        var transaction = new TransactionRequest(TransactionIsolation.Serializable, [], [], writes);
+        GeoError? Send() => _host.Ask(1, store =>
+            store.TransactAsync(ScenarioHost.Zonal.Database, transaction, new(TimeSpan.FromSeconds(3), "once"), default)).Error;
+
+        Assert.Null(Send()?.Code);
+        Assert.Null(Send()?.Code);
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(RowBatch.BugFailuresTakeAllTurns, TooLarge)]
+    public void Inserts_of_existing_rows_do_not_keep_the_rest_of_their_batch_out()
+    {
+        var table = ScenarioHost.Zonal with { Table = "indexed" };
+        _host.CreateTable(table, SurvivalGoal.Zone);
+        Ok(_host.Ask(1, store => store.WorkOnIndexAsync(table, new IndexWork.Add(new("byV", ["v"])), RequestOptions.Default, default)));
+        _host.RunFor(5_000);
+
+        // The index gets a range of its own, which is oversized.
+        var range = _host.RangeOf(table).Id.Value;
+        Ok(_host.Ask(1, store => store.SplitRangeAsync(range, ScenarioHost.Key("z"), RequestOptions.Default, default)));
+        ImmutableArray<RowWrite> inserts =
+            [.. Enumerable.Range(0, 13).Select(static i => ScenarioHost.Put($"{i}", "v") with { Kind = WriteKind.Insert })];
+        Assert.All(inserts[..^1], insert => Ok(_host.Ask(1, store => store.WriteRowAsync(table, insert, RequestOptions.Default, default))));
+        Ok(_host.Write(1, table, "z", new('v', 1_500)));
+        _host.RunFor(5_000);
+
+        var results = Ok(_host.Ask(1, store => store.WriteRowsAsync(table, inserts, new(TimeSpan.FromSeconds(3), "batch"), default))).Items;
+
+        Assert.All(results[..^1], static result => Assert.Equal(GeoErrorKind.AlreadyExists, result.Error?.Kind));
+        Assert.Null(results[^1].Error?.Code);
     }
 
     private static TransactionWrite Put(TableRef table, string key, string value) => new(table.Table, ScenarioHost.Put(key, value));
