@@ -182,7 +182,7 @@ internal sealed class SimWatch
                 var digest = Mix((ulong)entry.Kind, entry.Payload.Span);
                 if (_entries.TryAdd((message.Range, entry.Index, entry.Term), digest))
                 {
-                    CheckNewVoters(message.Range, entry);
+                    CheckNewVoters(message.From, message.Range, entry);
                     _cluster.World.Count(MergeChurn.Proposed, IsOfKind(entry, CommandKind.Merge) ? 1 : 0);
                 }
                 else if (_entries[(message.Range, entry.Index, entry.Term)] != digest)
@@ -222,7 +222,7 @@ internal sealed class SimWatch
     }
 
     // A voter without data would block the range after the next failure, or vote without knowing the log.
-    private void CheckNewVoters(RangeId range, LogEntry entry)
+    private void CheckNewVoters(NodeId leader, RangeId range, LogEntry entry)
     {
         if (entry.Kind != EntryKind.Configuration)
         {
@@ -234,12 +234,17 @@ internal sealed class SimWatch
         foreach (var voter in members.IsJoint ? members.Voters.RemoveRange(members.OutgoingVoters) : [])
         {
             if (_cluster.Cluster.Nodes[voter].Node is { Admission.IsPending: false } node
-                && node.Replicas.GetValueOrDefault(range)?.Descriptor is null)
+                && node.Replicas.GetValueOrDefault(range)?.Descriptor is null && !IsOfRemovedTable(leader, range))
             {
                 _cluster.World.Fail($"{range} makes {voter} a voter, but {voter} has no data of the range");
             }
         }
     }
+
+    // Each node deletes such a range when it learns that, and its leader may be the last.
+    private bool IsOfRemovedTable(NodeId leader, RangeId range) =>
+        _cluster.Cluster.Nodes[leader].Node?.Replicas.GetValueOrDefault(range)?.Descriptor is { PartitionId: not 0 and var partition }
+        && _cluster.View.TableOf(partition) is null;
 
     // A read replica that may answer must have every entry that the leader reports as committed, because the leader acknowledges writes
     // after that.
