@@ -165,7 +165,7 @@ public sealed class OtherSchemaTests(PostgresFixture fixture) : IDisposable
         });
     }
 
-    // The instructions in docs/membership.md for databases whose statements an earlier version of init has replaced.
+    // The statements of Orleans in a database were replaced by others, and its script is then run again.
     [Fact]
     public async Task States_are_found_again_after_the_replaced_statements_are_restored()
     {
