@@ -1,5 +1,6 @@
 using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 

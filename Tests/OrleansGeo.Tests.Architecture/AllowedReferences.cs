@@ -56,11 +56,11 @@ public static class AllowedReferences
         ["Sql.Planning"] = ["Primitives", "Expressions"],
         ["Sql.Execution"] = ["Primitives", "Expressions", "Sql.Planning"],
         ["Sql.Procedures"] = ["Primitives", "Expressions", "Sql.Planning"],
-        ["Protocol"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Expressions", "Sql.Planning"],
+        ["Protocol"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Expressions"],
 
         // Ranges and Localities must not reference each other.
         ["Ranges"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Storage", "Expressions"],
-        ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Expressions"],
+        ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Expressions", "Sql.Planning"],
         ["Schema"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",

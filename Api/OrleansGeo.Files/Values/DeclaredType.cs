@@ -43,11 +43,10 @@ internal sealed partial record DeclaredType(string Name, int? Precision, int? Sc
     public long WholeMax => Name switch { "smallint" => short.MaxValue, "integer" => int.MaxValue, _ => long.MaxValue };
 
     /// <summary>True for the text of an enum or domain. Only the store tests their labels and constraints.</summary>
-    public static bool IsDefined(string? text) => text?.Contains(" OID ", StringComparison.Ordinal) == true;
+    public static bool IsDefined(string? text) => TypeDeclaration.NamedIn(text).Count > 0;
 
     /// <summary>True for the text of a domain with a default.</summary>
-    public static bool HasDefault(string? text) =>
-        IsDefined(text) && text!.Split(" DOMAIN ") is [_, .., var last] && last.Contains(" DEFAULT '", StringComparison.Ordinal);
+    public static bool HasDefault(string? text) => TypeDeclaration.NamedIn(text) is [.., { HasDefault: true }];
 
     /// <summary>Reads a type as the description of a table has it, such as <c>timestamp(3) with time zone[]</c>.</summary>
     public static DeclaredType Parse(string text)

@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.WebConsole.Parts;
 
 /// <summary>Describes the columns of a table.</summary>
-internal static partial class ColumnWords
+internal static class ColumnWords
 {
     /// <summary>Returns the declared type, or else the type of the REST interface.</summary>
     public static string Type(ColumnSpec column) => Declared(column) ?? ColumnType.NameOf(column.Type);
@@ -29,9 +28,8 @@ internal static partial class ColumnWords
         column.DefaultFunction ?? (column.Default is { IsNull: false } value ? DatumText.Format(value) : null);
 
     /// <summary>Returns the labels of an enum, or of a domain over one, in their order; null for other types.</summary>
-    public static IEnumerable<string>? Labels(ColumnSpec column) => EnumDeclaration().Match(column.SqlType ?? "") is { Success: true } match
-        ? match.Groups["label"].Captures.Select(static label => label.Value.Replace("''", "'", StringComparison.Ordinal))
-        : null;
+    public static IEnumerable<string>? Labels(ColumnSpec column) =>
+        TypeDeclaration.NamedIn(column.SqlType) is [var first, ..] && !HasArrays(column) ? first.Labels : null;
 
     /// <summary>Returns the identity or expression of a column, and the tables to which it refers.</summary>
     public static IEnumerable<string> Rules(TableInfo table, ColumnSpec column) =>
@@ -50,11 +48,9 @@ internal static partial class ColumnWords
             return null;
         }
 
-        // The definition of an enum or domain follows its name.
-        if (type.LastIndexOf(" OID ", StringComparison.Ordinal) is > 0 and var end)
+        if (TypeDeclaration.NamedIn(column.SqlType) is [.., var named])
         {
-            var parts = type[..end].Split([" ENUM ", " DOMAIN "], StringSplitOptions.None);
-            return parts is [_, var name] && type.StartsWith("text[] ENUM ", StringComparison.Ordinal) ? $"{name}[]" : parts[^1];
+            return named.Labels is not null && HasArrays(column) ? $"{named.Name}[]" : named.Name;
         }
 
         return type.Contains(" with time zone", StringComparison.Ordinal)
@@ -72,7 +68,5 @@ internal static partial class ColumnWords
         }
         + (sequence is { Start: 1, Increment: 1 } ? "" : FormattableString.Invariant($" from {sequence.Start} by {sequence.Increment}"));
 
-    // The stored declaration of the type, such as: text ENUM public.mood OID 16384 ('sad', 'ok').
-    [GeneratedRegex("""^text ENUM ("[^"]*"|[^" ])+ OID \d+ \(('(?<label>([^']|'')*)'(, )?)*\)""", RegexOptions.ExplicitCapture)]
-    private static partial Regex EnumDeclaration();
+    private static bool HasArrays(ColumnSpec column) => column.Type == DatumType.Json;
 }

@@ -10,21 +10,6 @@ namespace OrleansGeo.Protocol;
 internal sealed record ColumnSource(int Id, int KeyPosition, Datum Missing)
 {
     public static ColumnSource Null { get; } = new(0, -1, Datum.Null);
-
-    /// <summary>Returns the source of the column at a position. It gives null for a column that the index does not hold.</summary>
-    /// <param name="layout">The table.</param>
-    /// <param name="index">The index; null for rows.</param>
-    /// <param name="position">The column.</param>
-    /// <param name="stored">A key in the partition.</param>
-    public static ColumnSource Of(RowLayout layout, RowIndex? index, int position, Key stored)
-    {
-        var (id, inKey) = (layout.Table.ColumnIds[position], Array.IndexOf(index?.KeyPositions ?? layout.KeyPositions, position));
-        return layout.Regions is { } regions && position == regions.Position && (index is not null || !regions.IsInKey)
-            ? new(0, -1, Datum.FromString(regions.PartitionOf(stored).Region))
-            : index is not null ? new(id, inKey, Datum.Null)
-            : inKey >= 0 ? new(layout.SpelledKeyPositions.Contains(position) ? id : 0, inKey, Datum.Null)
-            : new(id, -1, layout.Missing(position));
-    }
 }
 
 /// <summary>
@@ -67,24 +52,6 @@ internal sealed record ScanFragment(ImmutableArray<ColumnSource> Columns)
     /// </summary>
     [Since(3)]
     internal bool InBatches { get; init; }
-
-    /// <summary>Returns the fragment of valid conditions.</summary>
-    /// <param name="layout">The table.</param>
-    /// <param name="index">The index, which must hold all columns of the conditions; null for rows.</param>
-    /// <param name="where">The conditions.</param>
-    /// <param name="stored">A key in the partition.</param>
-    public static ScanFragment Of(RowLayout layout, RowIndex? index, ImmutableArray<ScanCondition> where, Key stored)
-    {
-        var columns = new OrderedDictionary<int, ColumnSource>();
-        ImmutableArray<RowCheck> checks = [.. where.Select(condition => RowCheck.Of(layout, condition, SlotOf))];
-        return new([.. columns.Values]) { Checks = checks };
-
-        (int, Datum) SlotOf(int position)
-        {
-            columns.TryAdd(position, ColumnSource.Of(layout, index, position, stored), out var slot);
-            return (slot, Datum.Null);
-        }
-    }
 
     /// <summary>Returns this fragment with a program; null if that is too large.</summary>
     public ScanFragment? With(Fragment program) => program.Encode() is not { } bytes ? null

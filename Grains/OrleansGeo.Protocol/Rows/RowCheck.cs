@@ -1,5 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Protocol;
 
@@ -20,7 +19,7 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     private const byte WithType = 3;
     private const byte WithCollation = 4;
 
-    private RowCheck(RowCheck check, ImmutableArray<string> path, ImmutableArray<RowCheck> operands)
+    internal RowCheck(RowCheck check, ImmutableArray<string> path, ImmutableArray<RowCheck> operands)
         : this(check.ColumnId, check.Operator, check.Literal, check.Default) =>
         (Path, Operands, DeclaredType) = (path, operands, check.DeclaredType);
 
@@ -31,33 +30,9 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     public ImmutableArray<RowCheck> Operands { get; } = [];
 
     /// <summary>See <see cref="DeclaredComparison.TypeOf"/>.</summary>
-    internal SqlType? DeclaredType { get; private init; }
+    internal SqlType? DeclaredType { get; init; }
 
     private bool IsPlain => Operator <= ScanOperator.GreaterOrEqual && Path.IsEmpty && DeclaredType is null;
-
-    /// <summary>Returns the check of a valid condition on the row with a key.</summary>
-    public static RowCheck Of(RowLayout layout, ScanCondition condition, ImmutableArray<Datum> key) => Of(layout, condition, position => (
-        layout.Table.ColumnIds[position],
-        Array.IndexOf(layout.KeyPositions, position) is >= 0 and var inKey
-            ? layout.Types[position].AsStored(key[inKey])
-            : layout.Missing(position)));
-
-    /// <summary>Returns the check of a valid condition, given the id and the default for each position of a column.</summary>
-    public static RowCheck Of(RowLayout layout, ScanCondition condition, Func<int, (int Id, Datum Default)> sourceOf)
-    {
-        if (condition.IsGroup)
-        {
-            return new(new(0, condition.Operator, default, default), [], [.. condition.Operands.Select(one => Of(layout, one, sourceOf))]);
-        }
-
-        var position = layout.PositionOf(condition.Column);
-        var (id, missing) = sourceOf(position);
-        var type = layout.Types[position];
-        return new(new(id, condition.Operator, type.AsLiteral(condition.Literal), missing), condition.Path, [])
-        {
-            DeclaredType = DeclaredComparison.TypeOf(type, condition),
-        };
-    }
 
     /// <summary>Returns the same check with the value of a column that rows do not store.</summary>
     public RowCheck WithDefault(int columnId, Datum value) =>
@@ -130,8 +105,15 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     }
 
     // A node that cannot compare the texts must refuse the message, because no condition may stop a replica.
-    private static SqlType CollatedType(string declaration) => IcuOrder.LoadFailure is { } why ? throw new CodecException(why)
-        : ValueCodec.Checked(() => SchemaExpressions.ParseType(declaration));
+    private static SqlType CollatedType(string declaration)
+    {
+        if (IcuOrder.LoadFailure is { } why)
+        {
+            throw new CodecException(why);
+        }
+
+        return ValueCodec.Checked(() => CollatedTypes.Parse(declaration)) ?? throw new CodecException("a row check has no collation");
+    }
 
     private static SqlType TypeOf(Datum literal, SqlType type) =>
         !type.HasModifiers && !literal.IsNull && type.Behavior.Storage == literal.Type

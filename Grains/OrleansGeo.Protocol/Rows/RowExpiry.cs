@@ -23,7 +23,7 @@ internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Da
     /// <param name="version">Its version.</param>
     public HlcTimestamp ExpiresAt(Key key, ReadOnlySpan<byte> value, HlcTimestamp version) => ExpiresAt(
         ColumnId == 0 ? Datum.Null
-        : KeyPosition >= 0 ? RowMapper.KeyOf(key)[KeyPosition]
+        : KeyPosition >= 0 ? KeyValueIn(key)
         : RowCodec.DecodeColumns(value, [ColumnId], [Missing])[0],
         version);
 
@@ -54,20 +54,6 @@ internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Da
     /// <summary>Returns a stored row as a read at a timestamp sees it.</summary>
     public FoundValue Visible(FoundValue row, HlcTimestamp at) => IsExpired(row, at) ? new(row.Key, HlcTimestamp.Zero, null) : row;
 
-    /// <summary>Returns the rule of a table; null if its rows never expire.</summary>
-    internal static RowExpiry? Of(RowLayout layout)
-    {
-        if (layout.Table.Spec.Expiry is not { } expiry)
-        {
-            return null;
-        }
-
-        var (position, afterMs) = (layout.Table.ExpiryPosition(), (long)expiry.After.TotalMilliseconds);
-        return position < 0
-            ? new(0, -1, afterMs, Datum.Null)
-            : new(layout.Table.ColumnIds[position], Array.IndexOf(layout.KeyPositions, position), afterMs, layout.Missing(position));
-    }
-
     private static void WriteField(CodecWriter writer, TableInfo table)
     {
         var position = table.ExpiryPosition();
@@ -83,5 +69,12 @@ internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Da
             : table.ColumnIds.IndexOf(id) is >= 0 and var position ? table.Spec.Columns[position].Name
             : throw new CodecException($"the expiry of a table names the column {id}, which the table does not have");
         return table with { Spec = table.Spec with { Expiry = new(column, after) }, StoredExpiryColumnId = id };
+    }
+
+    private Datum KeyValueIn(Key key)
+    {
+        var isDecoded = TableKeys.TryDecodeRow(key.Span, out _, out _, out var values);
+        Invariant.Holds(isDecoded);
+        return values[KeyPosition];
     }
 }

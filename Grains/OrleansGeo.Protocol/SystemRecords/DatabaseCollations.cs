@@ -29,7 +29,7 @@ internal static class DatabaseCollations
 
     /// <summary>Returns the collation of a column, unless it is predefined.</summary>
     public static CollationSpec? Of(ColumnSpec column) =>
-        column.HasCollation && RowLayout.TypeOf(column).Sql.Collation is { IsPredefined: false } collation ? SpecOf(collation) : null;
+        column.HasCollation && CollatedTypes.Parse(column.SqlType!)?.Collation is { IsPredefined: false } own ? SpecOf(own) : null;
 
     /// <summary>Returns a database with those collations of some tables whose names it lacks, and with their schemas.</summary>
     public static DatabaseRecord WithThoseOf(DatabaseRecord database, IEnumerable<TableSpec> tables)

@@ -1,5 +1,5 @@
+using System.Text.RegularExpressions;
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Protocol;
 
@@ -7,13 +7,10 @@ namespace OrleansGeo.Protocol;
 /// The sequences of CREATE SEQUENCE. Each is a table without rows, whose only column has the counter. Columns of other tables refer to it
 /// by its id, as their default and as its owner. The text of such a default shows its name. See docs/adr/0055. Pure.
 /// </summary>
-internal static class SequenceObjects
+internal static partial class SequenceObjects
 {
     /// <summary>The id in a default that was restored without its sequence. No sequence ever has it.</summary>
     public const long Lost = -1;
-
-    private const string DefaultStart = "nextval('";
-    private const string DefaultEnd = "'::regclass)";
 
     public static bool Is(TableSpec table) => table.Columns is [{ SequenceLimits: not null }, ..];
 
@@ -34,23 +31,14 @@ internal static class SequenceObjects
     /// <summary>Returns the stored name in a default that calls nextval; null for other defaults.</summary>
     public static string? NameIn(ColumnSpec column)
     {
-        if (column.DefaultFunction is not { } text || text.Length < DefaultStart.Length + DefaultEnd.Length
-            || !text.StartsWith(DefaultStart, StringComparison.Ordinal) || !text.EndsWith(DefaultEnd, StringComparison.Ordinal))
+        if (column.DefaultFunction is not { } text || !text.StartsWith("nextval('", StringComparison.Ordinal)
+            || NextValue().Match(text.Replace("''", "'", StringComparison.Ordinal)) is not { Success: true, Groups: var parts })
         {
             return null;
         }
 
-        try
-        {
-            var parsed = RelationNames.Parse(text[DefaultStart.Length..^DefaultEnd.Length].Replace("''", "'", StringComparison.Ordinal), 0);
-            var name = QualifiedNames.Join(parsed.Schema?.Text ?? QualifiedNames.Public, parsed.Name.Text);
-            return DefaultOf(name) == text ? name : null;
-        }
-        catch (SqlException)
-        {
-            // The text is then checked as any other expression.
-            return null;
-        }
+        var name = QualifiedNames.Join(TypeDeclaration.Unquote(parts["schema"].Value), TypeDeclaration.Unquote(parts["name"].Value));
+        return DefaultOf(name) == text ? name : null;
     }
 
     /// <summary>True if a sequence gives a column its default: its own, or one of CREATE SEQUENCE.</summary>
@@ -58,4 +46,9 @@ internal static class SequenceObjects
 
     private static string QuotedNameOf(string name) =>
         $"{Identifiers.Quote(QualifiedNames.SchemaOf(name))}.{Identifiers.Quote(QualifiedNames.LocalOf(name))}";
+
+    [GeneratedRegex(
+        $@"^nextval\('(?<schema>{TypeDeclaration.NamePattern})\.(?<name>{TypeDeclaration.NamePattern})'::regclass\)$",
+        RegexOptions.ExplicitCapture)]
+    private static partial Regex NextValue();
 }

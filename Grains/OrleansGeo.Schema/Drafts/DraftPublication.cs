@@ -82,7 +82,7 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
             var (before, added) = (record.Info, record.Info.Hold!.Indexes.Union(addedIndexes(record.Info.Id)).ToArray());
             var next = result.GetValueOrDefault(before.Id);
             var after = next is null ? Restored(before) : InLine(before, Published(before, next, added, now), successors, now);
-            after = ObjectUses.Map(after, identities);
+            after = ObjectLinks.Map(after, identities);
             var key = next is null ? HeldTables.KeyOf(view, before) : KeyOf(after);
             records[key] = new(
                 WriteKind.Put, key, SystemRecords.Encode(after), records.GetValueOrDefault(key)?.Precondition ?? Precondition.Absent);

@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Backups;
 using OrleansGeo.Tests.Simulation.Scenarios;

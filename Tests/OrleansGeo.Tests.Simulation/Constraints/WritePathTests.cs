@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Constraints.ConstraintStory;

@@ -1,4 +1,5 @@
 using OrleansGeo.Consensus;
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;

@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 

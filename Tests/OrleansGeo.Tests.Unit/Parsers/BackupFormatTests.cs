@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Backups;

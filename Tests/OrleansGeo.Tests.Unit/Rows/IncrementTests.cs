@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Unit.Localities;
 using OrleansGeo.Tests.Unit.Primitives;

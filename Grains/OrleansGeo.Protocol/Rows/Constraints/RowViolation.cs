@@ -10,6 +10,9 @@ namespace OrleansGeo.Protocol;
 [Encoded]
 internal sealed record RowViolation(string State, string? Column, string? Check)
 {
+    public const string NullCode = "null-not-allowed";
+    public const string ForeignKeyCode = "foreign-key-violation";
+
     private const string CheckCode = "check-violation";
     private const string TypeCode = "value-does-not-fit";
 
@@ -41,7 +44,7 @@ internal sealed record RowViolation(string State, string? Column, string? Check)
 
     /// <summary>True for the errors of <see cref="ToError"/>, and for those of a null that is not allowed and of a foreign key.</summary>
     public static bool IsViolation(GeoError error) =>
-        error.Code is CheckCode or TypeCode or IndexCode or GeneratedCode or RowMapper.NullNotAllowed or RowReferences.ViolationCode;
+        error.Code is CheckCode or TypeCode or IndexCode or GeneratedCode or NullCode or ForeignKeyCode;
 
     /// <summary>Reads the result of <see cref="ToRefusal"/>.</summary>
     public static RowViolation Of(RangeOutcome.Refused refused) => s_format.Decode(refused.Content.AsSpan());

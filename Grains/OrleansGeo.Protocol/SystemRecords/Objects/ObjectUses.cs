@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>The <see cref="ObjectUse"/>s of records. A new kind of part adds its cases here. See docs/adr/0077. Pure.</summary>
@@ -6,7 +8,23 @@ internal static class ObjectUses
     /// <summary>Returns all that a record needs. A use ends with the column that has it.</summary>
     public static IEnumerable<ObjectUse> Of(TableInfo record) =>
         record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId))
-            .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypeRecords.UsesIn(record));
+            .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypesIn(record));
+
+    /// <summary>Returns the types that the columns of a table need, or the one that a domain is based on.</summary>
+    public static IEnumerable<ObjectUse> TypesIn(TableInfo record)
+    {
+        // The column of the record of a type has that type itself.
+        var isOfType = record.Spec.Kind == RecordKind.Type;
+        for (var i = 0; i < record.Spec.Columns.Length; i++)
+        {
+            var named = TypeDeclaration.NamedIn(record.Spec.Columns[i].SqlType);
+            if (named.Count > (isOfType ? 1 : 0))
+            {
+                var id = (long)named[isOfType ? ^2 : ^1].Oid - TypeIdentity.FirstOid;
+                yield return isOfType ? new(id) : new(id, ObjectUse.Whole, UserKind.Column, record.ColumnIds[i]);
+            }
+        }
+    }
 
     /// <summary>Returns some records, and then the views, routines and types that they need, directly or through each other.</summary>
     /// <param name="records">The records.</param>
@@ -22,31 +40,6 @@ internal static class ObjectUses
         }
 
         return found;
-    }
-
-    /// <summary>Returns a record whose references follow the records that have got other identities.</summary>
-    public static TableInfo Map(TableInfo record, IReadOnlyDictionary<long, long> identities)
-    {
-        if (!Of(record).Any(use => identities.ContainsKey(use.Record)))
-        {
-            return record;
-        }
-
-        var spec = record.Spec with
-        {
-            Uses = MapAll(record.Spec.Uses),
-            Indexes = [.. record.Spec.Indexes.Select(index => index with { Functions = MapAll(index.Functions) })],
-        };
-        if (spec.View is { } view)
-        {
-            spec = spec with { View = view with { Names = [.. view.Names.Select(name => name with { Record = Next(name.Record) })] } };
-        }
-
-        return record with { Spec = TypeCopies.Map(spec, Next) };
-
-        long Next(long identity) => identities.GetValueOrDefault(identity, identity);
-
-        ImmutableArray<ObjectUse> MapAll(ImmutableArray<ObjectUse> uses) => [.. uses.Select(use => use with { Record = Next(use.Record) })];
     }
 
     /// <summary>True if a record has an <see cref="ObjectUse.Part"/>.</summary>

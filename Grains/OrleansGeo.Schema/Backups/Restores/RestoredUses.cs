@@ -71,7 +71,7 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     {
         var identities = _present.ToDictionary(static one => one.Key, static one => one.Value.Identity);
         tables.ForEach(one => identities[one.Original.Identity] = one.Table.Id);
-        return tables.ConvertAll(one => one with { Table = ObjectUses.Map(one.Table, identities) });
+        return tables.ConvertAll(one => one with { Table = ObjectLinks.Map(one.Table, identities) });
     }
 
     // A use names a routine by its id. All functions of triggers have the same signature.

@@ -53,7 +53,7 @@ internal static class TypeLinks
     public static GeoError? Check(TableInfo table, Func<long, TableInfo?> find, out SqlType?[] changes)
     {
         changes = new TypeCopies(find).ChangesOf(table);
-        if (TypeRecords.UsesIn(table).Any(use => find(use.Record) is { Spec.Kind: not RecordKind.Type }))
+        if (ObjectUses.TypesIn(table).Any(use => find(use.Record) is { Spec.Kind: not RecordKind.Type }))
         {
             return DefinitionErrors.Of(SqlStates.UndefinedObject, "bad-sql-type", "no enum or domain has the oid in a type", "sqlType");
         }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 
 namespace OrleansGeo.Tests.Api.Model;

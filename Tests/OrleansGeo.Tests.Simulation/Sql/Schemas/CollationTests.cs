@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Backups;

@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;

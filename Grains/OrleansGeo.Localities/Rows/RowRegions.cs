@@ -1,6 +1,6 @@
 using OrleansGeo.Expressions;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Maps the rows of a table that is regional by row to partitions: finds the region that follows from the columns of a row, and converts

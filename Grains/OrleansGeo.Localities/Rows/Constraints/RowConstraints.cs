@@ -1,6 +1,6 @@
 using OrleansGeo.Expressions;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Enforces the declared types and checks of a table, including those that are being added. Pure, and any thread may use it.

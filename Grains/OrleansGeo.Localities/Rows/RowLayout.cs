@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The columns of a table, as needed to convert rows. Created once for each <see cref="TableInfo"/>.</summary>
 internal sealed class RowLayout

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>Tells which writes fire the triggers of a table. Hot path: it allocates nothing. Pure.</summary>
 internal static class TableTriggers

@@ -1,10 +1,10 @@
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The columns of a table that take part in foreign keys, as a child or as a parent. Pure.</summary>
 internal sealed class RowReferences
 {
     /// <summary>The code of the error for a row without its parent.</summary>
-    public const string ViolationCode = "foreign-key-violation";
+    public const string ViolationCode = RowViolation.ForeignKeyCode;
 
     private readonly RowLayout _layout;
     private readonly bool[] _isUsed;

@@ -1,6 +1,6 @@
 using OrleansGeo.Expressions;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>Validates the conditions of a scan, and tests decoded rows of a table with them. One thread at a time may use it.</summary>
 internal sealed class RowFilter

@@ -3,7 +3,7 @@ using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The records of enums and domains. The last column of such a record has the type that it defines. Every column with that type has a copy
@@ -32,8 +32,10 @@ internal static class TypeRecords
             : null;
 
     /// <summary>Returns the type of a valid declaration if it has an enum or domain; otherwise null.</summary>
-    public static SqlType? Parse(string? declaration) => declaration?.Contains(" OID ", StringComparison.Ordinal) == true
-        && s_parsed.GetValue(declaration, SchemaExpressions.ParseType) is { Definition: not null } type ? type : null;
+    public static SqlType? Parse(string? declaration) =>
+        declaration is not null && (s_parsed.TryGetValue(declaration, out _) || TypeDeclaration.NamedIn(declaration).Count > 0)
+            ? s_parsed.GetValue(declaration, SchemaExpressions.ParseType)
+            : null;
 
     /// <summary>Returns the enum, array of an enum, or domain with an oid; null if a database has none.</summary>
     public static SqlType? Find(SystemView view, string database, int oid) =>
@@ -73,18 +75,5 @@ internal static class TypeRecords
 
         static TypeLookup EnumsOf(IEnumerable<ColumnSpec> columns) =>
             TypeResolution.Among(columns.Select(static column => RowLayout.TypeOf(column).Sql));
-    }
-
-    /// <summary>Returns the types that the columns of a table need, or the one that a domain is based on.</summary>
-    public static IEnumerable<ObjectUse> UsesIn(TableInfo record)
-    {
-        for (var i = 0; i < record.Spec.Columns.Length; i++)
-        {
-            var (type, isOwn) = (Parse(record.Spec.Columns[i].SqlType), record.Spec.Kind == RecordKind.Type);
-            if ((isOwn ? type?.Domain?.Base : type)?.Definition is { } used)
-            {
-                yield return isOwn ? new(IdOf(used)) : new(IdOf(used), ObjectUse.Whole, UserKind.Column, record.ColumnIds[i]);
-            }
-        }
     }
 }

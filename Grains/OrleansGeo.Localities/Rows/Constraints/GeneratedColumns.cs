@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Computes the generated columns of a table. <see cref="RowConstraints"/> calls it for every write, after the other values have got their
@@ -88,10 +88,10 @@ internal sealed class GeneratedColumns
         var isApplied = RowPatch.TryApply(stored, RowPatch.Encode(patches), out var refreshed);
         Invariant.Holds(isApplied);
         stored = refreshed;
-        var bytesMax = RowLimit.BytesMax(_layout.Table);
+        var bytesMax = Protocol.RowLimit.BytesMax(_layout.Table);
         return refreshed.Length <= bytesMax ? null : RowViolation.OfGenerated(
             _layout.Column(_all[^1].Position).Name,
-            new(SqlStates.LimitExceeded, $"the row would have more than {RowLimit.Show(bytesMax)}"));
+            new(SqlStates.LimitExceeded, $"the row would have more than {Protocol.RowLimit.Show(bytesMax)}"));
     }
 
     private RowViolation? Compute(ReadOnlySpan<Datum> from, Span<Datum> row)

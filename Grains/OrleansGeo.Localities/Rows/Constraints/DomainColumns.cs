@@ -1,7 +1,7 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The constraints and the default that a column gets from its domain. Pure.</summary>
 internal static class DomainColumns

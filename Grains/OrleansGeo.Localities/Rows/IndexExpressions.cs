@@ -1,7 +1,7 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The predicate of an index, and those of its parts that are not columns. Pure, and any thread may use it.</summary>
 internal sealed class IndexExpressions

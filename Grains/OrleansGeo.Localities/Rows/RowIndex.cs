@@ -1,7 +1,7 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Optimizing;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The entry of a row in an index.</summary>
 /// <param name="Key">The key of the entry.</param>

@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>Brings the copies of enums and domains in a record up to date. Pure.</summary>
 /// <param name="find">Returns the record with an identity, or null. The copies of a type without a record stay as they are.</param>

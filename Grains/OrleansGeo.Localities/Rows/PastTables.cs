@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Finds the definition by which the rows of a table are read at an earlier timestamp: the columns and indexes of today, in the partitions

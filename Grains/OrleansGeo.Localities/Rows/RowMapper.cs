@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Converts between the rows of users and the keys and values of ranges. Every error names the invalid column. Nothing here depends on the
@@ -11,7 +11,7 @@ namespace OrleansGeo.Protocol;
 internal static class RowMapper
 {
     /// <summary>The code of the error for a null in a column that accepts none.</summary>
-    public const string NullNotAllowed = "null-not-allowed";
+    public const string NullNotAllowed = RowViolation.NullCode;
 
     /// <summary>
     /// Converts a write, fills in defaults, and applies types and checks as far as the write alone allows. Returns null on success. The

@@ -1,7 +1,7 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The inputs of the expressions of defaults.</summary>
 /// <param name="Now">The result of now(); see <see cref="WallTimes"/>.</param>

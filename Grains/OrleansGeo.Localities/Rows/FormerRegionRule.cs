@@ -1,4 +1,4 @@
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The rule that computed the regions of a table's rows, shortly after its removal. A node that still has the rule looks for a row only in

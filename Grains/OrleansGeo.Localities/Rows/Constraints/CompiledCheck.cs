@@ -1,7 +1,7 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>A check of a table, ready to test rows. Any thread may use it.</summary>
 internal sealed class CompiledCheck

@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>An expression of the definition of a table, ready to be evaluated for stored rows. Any thread may use it.</summary>
 internal sealed class RowExpression

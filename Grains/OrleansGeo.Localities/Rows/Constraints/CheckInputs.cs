@@ -1,6 +1,6 @@
 using OrleansGeo.Expressions;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The converted values of a row, and the work so far. Its checks share them, as do the expressions of one entry.</summary>
 internal sealed class CheckInputs(int columns, long workBytesMax = CompiledCheck.WorkBytesMax)

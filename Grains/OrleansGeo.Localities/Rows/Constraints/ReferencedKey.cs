@@ -1,6 +1,6 @@
 using OrleansGeo.Expressions;
 
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>The primary key or unique index in which a foreign key finds its parents. Pure.</summary>
 internal sealed class ReferencedKey

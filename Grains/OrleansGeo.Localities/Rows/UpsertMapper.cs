@@ -1,4 +1,4 @@
-namespace OrleansGeo.Protocol;
+namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Maps an upsert. If its values and the defaults make a valid row, it becomes a <see cref="RowUpsert"/>. Otherwise only an existing row
