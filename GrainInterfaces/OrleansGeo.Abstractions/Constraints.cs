@@ -69,21 +69,4 @@ internal static class NewerDefinitions
     public static bool HasFields(ColumnSpec column) => column is not { SqlType: null, Sequence: null, Hidden: false };
 
     public static bool HasFields(IndexSpec index) => index.Role != IndexRole.Index;
-
-    /// <summary>Describes the first part of a valid table that 0.1.0 does not have; null if there is none.</summary>
-    public static string? FindIn(TableSpec table) =>
-        HasFields(table) ? "the table has declared types, sequences or constraints of SQL"
-        : table.Columns.FirstOrDefault(static one => one is { DefaultFunction: not null, HasRandomUuid: false }) is { } column
-            ? $"the column {column.Name} has the default {column.DefaultFunction}"
-        : !ObjectNames.IsPlain(table.Name, isWide: false) ? $"the table has the name {table.Name}"
-        : table.Columns.Select(static one => one.Name).Concat(table.Indexes.Select(static one => one.Name))
-            .FirstOrDefault(static one => !ObjectNames.IsPlain(one.ToLowerInvariant(), isWide: false)) is { } name
-            ? $"the table uses the name {name}"
-        : null;
-
-    /// <summary>Returns the first name in a table that needs cluster version 3; null if there is none.</summary>
-    public static string? FindNameIn(TableSpec table) => table.Columns.Select(static one => one.Name)
-        .Concat(table.Indexes.Select(static one => one.Name)).Concat(table.Checks.Select(static one => one.Name))
-        .Concat(table.ForeignKeys.Select(static one => one.Name)).Append(table.PrimaryKeyName).Prepend(table.Name)
-        .FirstOrDefault(static one => one is { Length: > 0 } && !ObjectNames.IsPlain(one, isWide: true));
 }

@@ -295,10 +295,6 @@ public sealed record TableInfo(
         return null;
     }
 
-    /// <summary>Whether the cluster version is below 3, which limits the values of new rows. It is not stored, and not sent.</summary>
-    [NotStored]
-    internal bool HasOlderReaders { get; init; }
-
     /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
     internal int StoredExpiryColumnId { get; init; }
 

@@ -10,10 +10,11 @@ namespace OrleansGeo.Hosting;
 public sealed record ClusterSeed(string ClusterId, ReadOnlyMemory<byte> TokenSecret, ImmutableArray<NodeRecord> Nodes)
 {
     /// <summary>
-    /// The version at which the cluster begins. All seed nodes must write the same records, so only a host that runs all of them may set
-    /// it. Other clusters raise their version when all nodes have started.
+    /// The version at which the cluster begins. All seed nodes must write the same records, also a seed that first starts after an upgrade.
+    /// So only a single seed, or a host that runs all seeds, sets a version. With null, the cluster begins at the minimum, and raises its
+    /// version when all nodes have started.
     /// </summary>
-    public ClusterVersion Version { get; init; } = ClusterVersion.Initial;
+    public ClusterVersion? Version { get; init; } = Nodes.Length == 1 ? ClusterVersions.Newest : null;
 
     /// <summary>Returns the seed node of a silo; null if the silo is not a seed.</summary>
     internal NodeRecord? Find(string? silo) => Nodes.FirstOrDefault(node => node.Name == silo);

@@ -302,6 +302,7 @@ internal sealed class NodeHost : IDisposable
             // Until the node has a replica of the system range, it knows other nodes only from the answer to its request to join.
             NodeRecord? Find(NodeId id) =>
                 node?.System.Nodes.GetValueOrDefault(id) ?? members.FirstOrDefault(member => member.Id == id)
+                ?? node?.Migration.FindMember(id)
                 ?? node?.Exclusion.SystemRecovery?.Lost.FirstOrDefault(lost => lost.Id == id);
         }
         catch
@@ -316,7 +317,8 @@ internal sealed class NodeHost : IDisposable
     // The cluster places replicas by the labels that it has recorded, so the configured ones must be equal.
     private static void CheckLabels(Node node, NodeOptions options)
     {
-        if (node.System.Nodes.TryGetValue(node.Id, out var known) && (known.Region != options.Region || known.Zone != options.Zone))
+        var known = node.System.Nodes.GetValueOrDefault(node.Id) ?? node.Migration.FindMember(node.Id);
+        if (known is not null && (known.Region != options.Region || known.Zone != options.Zone))
         {
             node.Dispose();
             throw new StorageUnavailableException(

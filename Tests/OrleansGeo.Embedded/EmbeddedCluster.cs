@@ -21,7 +21,7 @@ internal sealed record EmbeddedClusterOptions
     public required ReadOnlyMemory<byte> TokenSecret { get; init; }
 
     /// <summary>The version at which a new cluster begins.</summary>
-    public ClusterVersion Version { get; init; } = ClusterVersions.Newest;
+    public ClusterVersion? Version { get; init; } = ClusterVersions.Newest;
 
     /// <summary>Returns the metrics of a node, the same for all its starts, or null.</summary>
     public Func<NodeRecord, NodeMetrics?> MetricsOf { get; init; } = static _ => null;
@@ -169,6 +169,10 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
         options.Events?.ReplicasDiffer(node, range, differing);
 
     void INodeEvents.SeedsAwaited(Node node, IReadOnlyList<string> seeds) => options.Events?.SeedsAwaited(node, seeds);
+
+    void INodeEvents.UpgradesAwaited(Node node, IReadOnlyList<string> members) => options.Events?.UpgradesAwaited(node, members);
+
+    void INodeEvents.OlderBuildIgnored(Node node, NodeId peer) => options.Events?.OlderBuildIgnored(node, peer);
 
     private async Task StartOnSchedulerAsync(EmbeddedNode node, NodeScheduler scheduler)
     {

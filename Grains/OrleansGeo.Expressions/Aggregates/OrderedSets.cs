@@ -3,7 +3,7 @@ namespace OrleansGeo.Expressions;
 /// <summary>Percentiles, ranks and the most frequent value. Each function takes the sorted values of a group as an array.</summary>
 internal static class OrderedSets
 {
-    private const FunctionTraits Traits = FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird;
+    private const FunctionTraits Traits = FunctionTraits.AcceptsNulls;
 
     private static readonly ScalarFunction[] s_all =
     [

@@ -19,13 +19,12 @@ internal static class ArrayFunctions
         catalog.Add("array_to_string", [array, text, text], text, Join, AcceptsNulls);
         catalog.Add("string_to_array", [text, text], text.ToArray(), Split, AcceptsNulls);
         catalog.Add("string_to_array", [text, text, text], text.ToArray(), Split, AcceptsNulls);
-        const FunctionTraits Newer = AcceptsNulls | FunctionTraits.SinceThird;
-        catalog.Add(new TableFunction("string_to_table", [text, text], text, Newer, static call => ElementsOf(Split(call))));
-        catalog.Add(new TableFunction("string_to_table", [text, text, text], text, Newer, static call => ElementsOf(Split(call))));
+        catalog.Add(new TableFunction("string_to_table", [text, text], text, AcceptsNulls, static call => ElementsOf(Split(call))));
+        catalog.Add(new TableFunction("string_to_table", [text, text, text], text, AcceptsNulls, static call => ElementsOf(Split(call))));
         var numbers = SqlType.Integer.ToArray();
-        catalog.Add("array_fill", [SqlType.AnyNonArray, numbers], array, Fill, Newer);
-        catalog.Add("array_fill", [SqlType.AnyNonArray, numbers, numbers], array, Fill, Newer);
-        catalog.Add("trim_array", [array, SqlType.Integer], array, Trim, FunctionTraits.SinceThird);
+        catalog.Add("array_fill", [SqlType.AnyNonArray, numbers], array, Fill, AcceptsNulls);
+        catalog.Add("array_fill", [SqlType.AnyNonArray, numbers, numbers], array, Fill, AcceptsNulls);
+        catalog.Add("trim_array", [array, SqlType.Integer], array, Trim);
         catalog.AddTable("unnest", [array], SqlType.AnyElement, call => call[0].AsArray);
         catalog.AddAggregate("array_agg", [SqlType.AnyNonArray], array, _ => new Collected());
         catalog.AddUnsupported("array_agg", array);
@@ -39,7 +38,7 @@ internal static class ArrayFunctions
         catalog.Add("array_lower", [array, integer], integer, call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound));
         catalog.Add("array_upper", [array, integer], integer,
             call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound + call[0].AsArray.Length - 1));
-        catalog.Add("array_dims", [array], SqlType.Text, Dimensions, FunctionTraits.SinceThird);
+        catalog.Add("array_dims", [array], SqlType.Text, Dimensions);
         catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
         catalog.AddTable("generate_subscripts", [array, integer], integer, Subscripts);
         catalog.AddTable("generate_subscripts", [array, integer, SqlType.Boolean], integer,

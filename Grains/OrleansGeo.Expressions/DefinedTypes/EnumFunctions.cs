@@ -3,7 +3,7 @@ namespace OrleansGeo.Expressions;
 /// <summary>The functions that return labels of the enum of their arguments.</summary>
 internal static class EnumFunctions
 {
-    private const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird;
+    private const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.AcceptsNulls;
 
     public static void AddTo(FunctionCatalog catalog)
     {

@@ -31,8 +31,7 @@ internal static class ExpressionCodec
     /// <summary>Tells if a node can be written, without regard to its children.</summary>
     public static bool CanWrite(Expression node) => node.OwnVolatility == Volatility.Immutable && KindOf(node) is not null
         && node is not (Cast { Type.HasDomain: true } or Call { Type.Kind: TypeKind.RegType, Arguments: [{ Type.Definition: not null }] })
-        && (node is not Call call
-            || (!call.Function.Traits.HasFlag(FunctionTraits.SinceThird) && Signatures.Of(call.Function) is not null));
+        && (node is not Call call || Signatures.Of(call.Function) is not null);
 
     /// <summary>Writes an expression of which each node passes <see cref="CanWrite"/>.</summary>
     public static void WriteExpression(this CodecWriter writer, Expression node)

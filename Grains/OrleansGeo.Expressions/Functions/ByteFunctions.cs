@@ -7,16 +7,15 @@ internal static class ByteFunctions
 {
     public static void AddTo(FunctionCatalog catalog)
     {
-        const FunctionTraits Traits = FunctionTraits.SinceThird;
         var (bytea, integer, bigint) = (SqlType.Bytea, SqlType.Integer, SqlType.BigInt);
-        catalog.Add("get_byte", [bytea, integer], integer, static call => SqlValue.Int64(call[0].AsBytes[IndexOf(call, 1)]), Traits);
+        catalog.Add("get_byte", [bytea, integer], integer, static call => SqlValue.Int64(call[0].AsBytes[IndexOf(call, 1)]));
         catalog.Add("set_byte", [bytea, integer, integer], bytea,
-            static call => With(call[0], IndexOf(call, 1), unchecked((byte)call[2].AsInt64)), Traits);
+            static call => With(call[0], IndexOf(call, 1), unchecked((byte)call[2].AsInt64)));
         catalog.Add("get_bit", [bytea, bigint], integer,
-            static call => SqlValue.Int64((call[0].AsBytes[IndexOf(call, 8)] >> (int)(call[1].AsInt64 % 8)) & 1), Traits);
-        catalog.Add("set_bit", [bytea, bigint, integer], bytea, SetBit, Traits);
+            static call => SqlValue.Int64((call[0].AsBytes[IndexOf(call, 8)] >> (int)(call[1].AsInt64 % 8)) & 1));
+        catalog.Add("set_bit", [bytea, bigint, integer], bytea, SetBit);
         catalog.Add("bit_count", [bytea], bigint,
-            static call => SqlValue.Int64(call[0].AsBytes.Sum(static one => (long)BitOperations.PopCount(one))), Traits);
+            static call => SqlValue.Int64(call[0].AsBytes.Sum(static one => (long)BitOperations.PopCount(one))));
 
         // PostgreSQL reads a literal without a type as a string of bits, which counts from the other end.
         var bits = new SqlType(TypeKind.Absent);

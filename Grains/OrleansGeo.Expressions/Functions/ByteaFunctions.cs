@@ -41,7 +41,7 @@ internal static class ByteaFunctions
 
     private static void AddEncodings(FunctionCatalog catalog)
     {
-        const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.SinceThird;
+        const FunctionTraits Traits = FunctionTraits.Stable;
         catalog.Add("convert_from", [SqlType.Bytea, SqlType.Identifier], SqlType.Text,
             static call => SqlValue.Text(WireReader.Text(Recode(call[0].AsBytes, call[1].AsText, isInput: true))), Traits);
         catalog.Add("convert_to", [SqlType.Text, SqlType.Identifier], SqlType.Bytea,

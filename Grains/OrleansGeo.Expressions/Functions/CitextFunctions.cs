@@ -20,8 +20,8 @@ internal static class CitextFunctions
         foreach (var symbol in (string[])["~", "~*", "!~", "!~*", "~~", "~~*", "!~~", "!~~*"])
         {
             var caseless = OfText(catalog, $"{symbol.TrimEnd('*')}*", 2);
-            catalog.Add(new ScalarFunction(symbol, [citext, citext], caseless.Result, FunctionTraits.SinceThird, caseless.CreateBody));
-            catalog.Add(new ScalarFunction(symbol, [citext, text], caseless.Result, FunctionTraits.SinceThird, caseless.CreateBody));
+            catalog.Add(new ScalarFunction(symbol, [citext, citext], caseless.Result, FunctionTraits.None, caseless.CreateBody));
+            catalog.Add(new ScalarFunction(symbol, [citext, text], caseless.Result, FunctionTraits.None, caseless.CreateBody));
         }
 
         AddFunctions(catalog);
@@ -49,7 +49,7 @@ internal static class CitextFunctions
 
         void Add(string name, ImmutableArray<SqlType> parameters, ScalarFunction inner, Func<OnText, Invocation, SqlValue> body)
         {
-            var function = new ScalarFunction(name, parameters, inner.Result, FunctionTraits.SinceThird, node =>
+            var function = new ScalarFunction(name, parameters, inner.Result, FunctionTraits.None, node =>
             {
                 var run = inner.CreateBody(node);
                 return call => body(values => run(new(values, node.Arguments, node.Type, call.Context)), call);

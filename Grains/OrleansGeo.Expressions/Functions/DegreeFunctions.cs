@@ -21,11 +21,11 @@ internal static class DegreeFunctions
         foreach (var (name, inputMax, compute) in forms)
         {
             catalog.Add(name, [wide], wide,
-                call => SqlValue.Double(compute(FloatFunctions.AtMost(call[0].AsDouble, inputMax))), FunctionTraits.SinceThird);
+                call => SqlValue.Double(compute(FloatFunctions.AtMost(call[0].AsDouble, inputMax))));
         }
 
         catalog.Add("atan2d", [wide, wide], wide,
-            static call => SqlValue.Double(Math.Atan2(call[0].AsDouble, call[1].AsDouble) / Math.Atan(1) * 45), FunctionTraits.SinceThird);
+            static call => SqlValue.Double(Math.Atan2(call[0].AsDouble, call[1].AsDouble) / Math.Atan(1) * 45));
     }
 
     // The angle is mirrored into the first quadrant.

@@ -17,7 +17,7 @@ internal sealed class FormatFunction
 
     public static void AddTo(FunctionCatalog catalog)
     {
-        const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird;
+        const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.AcceptsNulls;
         catalog.Add("format", [SqlType.Text], SqlType.Text, Run, Traits);
         catalog.Add("format", [SqlType.Text, SqlType.Any], SqlType.Text, Run, Traits | FunctionTraits.Variadic);
     }

@@ -85,7 +85,7 @@ internal sealed class FunctionCatalog
     public void AddOfExtension(
         string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionBody body, FunctionTraits traits = FunctionTraits.None)
     {
-        var function = new ScalarFunction(name, parameters, result, traits | FunctionTraits.SinceThird, _ => body);
+        var function = new ScalarFunction(name, parameters, result, traits, _ => body);
         Add(function);
         Add($"public.{name}", function);
     }

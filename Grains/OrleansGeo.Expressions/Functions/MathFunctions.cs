@@ -6,8 +6,6 @@ namespace OrleansGeo.Expressions;
 /// <summary>Divisors and multiples, factorials, hyperbolic functions, and the buckets of histograms.</summary>
 internal static class MathFunctions
 {
-    private const FunctionTraits Traits = FunctionTraits.SinceThird;
-
     // The next factorial has more digits than a numeric holds.
     private const int FactorialMax = 32_177;
 
@@ -16,14 +14,14 @@ internal static class MathFunctions
         var (integer, numeric, wide) = (SqlType.Integer, SqlType.Numeric, SqlType.Double);
         AddOfTwoNumbers(catalog, "gcd", BigInteger.GreatestCommonDivisor);
         AddOfTwoNumbers(catalog, "lcm", static (a, b) => a.IsZero ? a : BigInteger.Abs(a / BigInteger.GreatestCommonDivisor(a, b) * b));
-        catalog.Add("factorial", [SqlType.BigInt], numeric, Factorial, Traits);
+        catalog.Add("factorial", [SqlType.BigInt], numeric, Factorial);
         catalog.Add("min_scale", [numeric], integer,
-            static call => call[0].AsNumeric.IsFinite ? SqlValue.Int64(call[0].AsNumeric.WithoutTrailingZeros().Scale) : default, Traits);
-        catalog.Add("width_bucket", [numeric, numeric, numeric, integer], integer, BucketInRange, Traits);
-        catalog.Add("width_bucket", [wide, wide, wide, integer], integer, BucketInRange, Traits);
-        catalog.Add("width_bucket", [SqlType.AnyCompatible, SqlType.AnyCompatibleArray], integer, BucketInArray, Traits);
-        catalog.Add("float4send", [SqlType.Real], SqlType.Bytea, BytesOf, Traits);
-        catalog.Add("float8send", [wide], SqlType.Bytea, BytesOf, Traits);
+            static call => call[0].AsNumeric.IsFinite ? SqlValue.Int64(call[0].AsNumeric.WithoutTrailingZeros().Scale) : default);
+        catalog.Add("width_bucket", [numeric, numeric, numeric, integer], integer, BucketInRange);
+        catalog.Add("width_bucket", [wide, wide, wide, integer], integer, BucketInRange);
+        catalog.Add("width_bucket", [SqlType.AnyCompatible, SqlType.AnyCompatibleArray], integer, BucketInArray);
+        catalog.Add("float4send", [SqlType.Real], SqlType.Bytea, BytesOf);
+        catalog.Add("float8send", [wide], SqlType.Bytea, BytesOf);
         (string Name, Func<double, double> Compute)[] hyperbolic =
         [
             ("sinh", Math.Sinh), ("cosh", Math.Cosh), ("tanh", Math.Tanh), ("asinh", Math.Asinh),
@@ -32,7 +30,7 @@ internal static class MathFunctions
         ];
         foreach (var (name, compute) in hyperbolic)
         {
-            catalog.Add(name, [wide], wide, call => SqlValue.Double(compute(call[0].AsDouble)), Traits);
+            catalog.Add(name, [wide], wide, call => SqlValue.Double(compute(call[0].AsDouble)));
         }
     }
 
@@ -40,10 +38,10 @@ internal static class MathFunctions
     {
         foreach (var type in (SqlType[])[SqlType.Integer, SqlType.BigInt])
         {
-            catalog.Add(name, [type, type], type, call => Fit(compute(call[0].AsInt64, call[1].AsInt64), type), Traits);
+            catalog.Add(name, [type, type], type, call => Fit(compute(call[0].AsInt64, call[1].AsInt64), type));
         }
 
-        catalog.Add(name, [SqlType.Numeric, SqlType.Numeric], SqlType.Numeric, OfDecimals, Traits);
+        catalog.Add(name, [SqlType.Numeric, SqlType.Numeric], SqlType.Numeric, OfDecimals);
 
         SqlValue OfDecimals(Invocation call)
         {

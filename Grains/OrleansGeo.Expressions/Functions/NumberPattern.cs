@@ -50,10 +50,10 @@ internal sealed partial class NumberPattern
         catalog.AddUnsupported("to_char", SqlType.Double, text);
         foreach (var type in (SqlType[])[SqlType.Integer, SqlType.BigInt, SqlType.Numeric])
         {
-            catalog.Add("to_char", [type, text], text, Format, FunctionTraits.SinceThird);
+            catalog.Add("to_char", [type, text], text, Format);
         }
 
-        catalog.Add("to_number", [text, text], SqlType.Numeric, Read, FunctionTraits.SinceThird);
+        catalog.Add("to_number", [text, text], SqlType.Numeric, Read);
     }
 
     public bool Has(string code) => _codes.Contains(code);

@@ -12,9 +12,6 @@ internal enum FunctionTraits
     /// <summary>The last parameter takes one argument or more.</summary>
     Variadic = 8,
 
-    /// <summary>Nodes below the cluster version Third lack the function. No fragment has it, and no definition before then.</summary>
-    SinceThird = 1024,
-
     /// <summary>The function is stable, and needs the database, the user or the settings of a statement.</summary>
     ReadsSession = 16,
 

@@ -7,8 +7,7 @@ namespace OrleansGeo.Expressions;
 internal static class UnicodeEscapes
 {
     public static void AddTo(FunctionCatalog catalog) => catalog.Add(
-        "unistr", [SqlType.Text], SqlType.Text, static call => SqlValue.Text(Decode(call[0].AsText, '\\', isFunction: true)),
-        FunctionTraits.SinceThird);
+        "unistr", [SqlType.Text], SqlType.Text, static call => SqlValue.Text(Decode(call[0].AsText, '\\', isFunction: true)));
 
     public static string Decode(ReadOnlySpan<char> rest, char escape, bool isFunction)
     {

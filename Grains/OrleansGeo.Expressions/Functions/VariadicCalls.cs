@@ -26,7 +26,7 @@ internal static class VariadicCalls
     }
 
     private static ScalarFunction WithArray(ScalarFunction function) => new(
-        function.Name, function.Parameters, function.Result, function.Traits | FunctionTraits.SinceThird,
+        function.Name, function.Parameters, function.Result, function.Traits,
         written => call => Run(function, written, call));
 
     // Only format takes a null array as an empty one.

@@ -6,28 +6,26 @@ namespace OrleansGeo.Expressions;
 /// <summary>Inserts into JSON, builds objects from arrays of texts, and prints JSON with indents or without nulls.</summary>
 internal static class JsonReshaping
 {
-    private const FunctionTraits Traits = FunctionTraits.SinceThird;
-
     public static void AddTo(FunctionCatalog catalog)
     {
         var (jsonb, texts) = (SqlType.Jsonb, SqlType.Text.ToArray());
         ImmutableArray<SqlType> edit = [jsonb, texts, jsonb, SqlType.Boolean, SqlType.Text];
-        catalog.Add("jsonb_insert", edit[..3], jsonb, Insert, Traits);
-        catalog.Add("jsonb_insert", edit[..4], jsonb, Insert, Traits);
+        catalog.Add("jsonb_insert", edit[..3], jsonb, Insert);
+        catalog.Add("jsonb_insert", edit[..4], jsonb, Insert);
         for (var count = 3; count <= edit.Length; count++)
         {
-            catalog.Add("jsonb_set_lax", edit[..count], jsonb, SetLax, Traits | FunctionTraits.AcceptsNulls);
+            catalog.Add("jsonb_set_lax", edit[..count], jsonb, SetLax, FunctionTraits.AcceptsNulls);
         }
 
         foreach (var parameters in (ImmutableArray<SqlType>[])[[texts], [texts, texts]])
         {
-            catalog.Add("jsonb_object", parameters, jsonb, static call => Jsonb.OfMembers(MembersOf(call)).ToValue(), Traits);
-            catalog.Add("json_object", parameters, SqlType.Json, ObjectText, Traits);
+            catalog.Add("jsonb_object", parameters, jsonb, static call => Jsonb.OfMembers(MembersOf(call)).ToValue());
+            catalog.Add("json_object", parameters, SqlType.Json, ObjectText);
         }
 
         catalog.Add("jsonb_pretty", [jsonb], SqlType.Text,
-            static call => SqlValue.Text(AppendIndented(new(), Jsonb.Of(call[0]), "\n").ToString()), Traits);
-        catalog.Add("json_strip_nulls", [SqlType.Json], SqlType.Json, StripNulls, Traits);
+            static call => SqlValue.Text(AppendIndented(new(), Jsonb.Of(call[0]), "\n").ToString()));
+        catalog.Add("json_strip_nulls", [SqlType.Json], SqlType.Json, StripNulls);
         AddNamesOfOperators(catalog);
     }
 
@@ -43,7 +41,7 @@ internal static class JsonReshaping
         {
             foreach (var same in catalog.Find(symbol).OfType<ScalarFunction>().Where(static one => one.Parameters[0] == SqlType.Jsonb))
             {
-                catalog.Add(new ScalarFunction(name, same.Parameters, same.Result, Traits, same.CreateBody));
+                catalog.Add(new ScalarFunction(name, same.Parameters, same.Result, FunctionTraits.None, same.CreateBody));
             }
         }
     }

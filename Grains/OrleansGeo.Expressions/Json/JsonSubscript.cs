@@ -5,7 +5,7 @@ internal static class JsonSubscript
 {
     private static readonly ScalarFunction s_assign = new(
         "with_part", [SqlType.Jsonb, SqlType.Text.ToArray(), SqlType.Jsonb], SqlType.Jsonb,
-        FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird, static _ => Assign);
+        FunctionTraits.AcceptsNulls, static _ => Assign);
 
     public static Expression Resolve(Resolver resolver, Expression json, Expression step) =>
         resolver.Function("jsonb_extract_path", json, TextOf(resolver, step));

@@ -13,7 +13,7 @@ internal static class VerbatimJsonBuilding
 
     public static void AddTo(FunctionCatalog catalog)
     {
-        const FunctionTraits Stable = FunctionTraits.Stable | FunctionTraits.SinceThird;
+        const FunctionTraits Stable = FunctionTraits.Stable;
         const FunctionTraits Variadic = Stable | FunctionTraits.Variadic | FunctionTraits.AcceptsNulls;
         var json = SqlType.Json;
         catalog.Add("to_json", [SqlType.AnyElement], json, Convert, Stable);

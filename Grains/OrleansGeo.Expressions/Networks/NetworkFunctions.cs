@@ -76,7 +76,7 @@ internal static class NetworkFunctions
         Add(catalog, name, [SqlType.Inet], result, call => body(Of(call[0])));
 
     private static void Add(FunctionCatalog catalog, string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionBody body) =>
-        catalog.Add(name, parameters, result, body, FunctionTraits.SinceThird);
+        catalog.Add(name, parameters, result, body);
 
     private static NetworkAddress Of(SqlValue value) => NetworkAddress.Of(value);
 

@@ -11,14 +11,11 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
 
     public SqlType Sql { get => WithDomain.WithoutDomain; init => WithDomain = value; }
 
-    /// <summary>Whether nodes may run that read no NaN or infinite number, and keep only <see cref="ValueForm.Canonical"/>.</summary>
-    public bool HasOlderReaders { get; init; }
-
     /// <summary>The form in which new values are stored.</summary>
     public ValueForm Form => this switch
     {
         { Sql.Kind: TypeKind.Json } => ValueForm.Verbatim,
-        { IsDeclared: true, HasOlderReaders: false } => ValueForm.Scaled,
+        { IsDeclared: true } => ValueForm.Scaled,
         _ => ValueForm.Canonical,
     };
 
@@ -35,7 +32,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     public bool HasLimits => IsDeclared && Sql.Behavior.HasLimits(Sql);
 
     /// <summary>The type of the elements of an array.</summary>
-    public StoredType Element => Declared(Sql.Element!) with { HasOlderReaders = HasOlderReaders };
+    public StoredType Element => Declared(Sql.Element!);
 
     /// <summary>Returns the type of a column that has no declared type.</summary>
     public static StoredType Of(DatumType storage) => new(storage, WidestOf(storage), IsDeclared: false);
@@ -90,12 +87,8 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         }
     }
 
-    /// <summary>False for a long decimal, NaN or an infinity, unless the type is declared and all nodes read the value.</summary>
-    public bool Allows(Datum value) => IsDeclared ? !HasOlderReaders || !value.IsNonFiniteNumber : !value.NeedsDeclaredType;
-
-    /// <summary>Says why <see cref="Allows"/> is false.</summary>
-    public string WhyRefuses(Datum value) =>
-        IsDeclared ? $"to store {value} needs the newest build on all nodes" : DatumText.WhyUndeclaredRefuses(value);
+    /// <summary>False for a long decimal, NaN or an infinity, unless the type is declared.</summary>
+    public bool Allows(Datum value) => IsDeclared || !value.NeedsDeclaredType;
 
     /// <summary>Returns a value in the <see cref="Form"/> of the column. A declared scale needs no further zeros: reads add them.</summary>
     public Datum InForm(Datum value) => Form == ValueForm.Canonical || Sql.Scale is not null ? value.WithoutScaledForm() : value;
@@ -113,9 +106,8 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     public SqlException RefusalOf(SqlValue value) => DatumOf(value) switch
     {
         null => Sql.Behavior.CannotStore(value, this),
-        { } stored when IsDeclared => new(SqlStates.FeatureNotSupported, WhyRefuses(stored)),
-        { InfinitySign: 0 } stored => new(SqlStates.NumericOutOfRange, WhyRefuses(stored)),
-        { } stored => new(SqlStates.DatetimeOverflow, WhyRefuses(stored)),
+        { InfinitySign: 0 } stored => new(SqlStates.NumericOutOfRange, DatumText.WhyUndeclaredRefuses(stored)),
+        { } stored => new(SqlStates.DatetimeOverflow, DatumText.WhyUndeclaredRefuses(stored)),
     };
 
     /// <summary>Refuses a new value that the declared type does not allow, although stored rows may have it.</summary>

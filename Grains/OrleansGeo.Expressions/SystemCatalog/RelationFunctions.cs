@@ -45,7 +45,7 @@ internal static class RelationFunctions
         void Add(string name, ImmutableArray<SqlType> parameters, SqlType result, Func<ISystemCatalog, Invocation, SqlValue> body) =>
             catalog.Add(
                 name, parameters, result, call => body(CatalogFunctions.CatalogOf(call.Context), call),
-                FunctionTraits.ReadsDefinitions | FunctionTraits.SinceThird);
+                FunctionTraits.ReadsDefinitions);
     }
 
     private static int ChangesOf(ISystemCatalog known, long oid, long? column, bool countsTriggers)

@@ -3,22 +3,21 @@ namespace OrleansGeo.Expressions;
 /// <summary>The functions that describe the rows of pg_proc.</summary>
 internal static class RoutineFunctions
 {
-    private const FunctionTraits Released = FunctionTraits.ReadsDefinitions;
-    private const FunctionTraits Newer = Released | FunctionTraits.SinceThird;
+    private const FunctionTraits Traits = FunctionTraits.ReadsDefinitions;
 
     public static void AddTo(FunctionCatalog catalog)
     {
-        catalog.Add("pg_function_is_visible", [SqlType.Oid], SqlType.Boolean, IsVisible, Released);
-        AddText("pg_get_function_result", Released, static one => one.Result);
-        AddText("pg_get_function_arguments", Released, static one => one.DescribeParameters(withDefaults: true));
-        AddText("pg_get_function_identity_arguments", Newer, static one => one.DescribeParameters(withDefaults: false));
-        AddText("pg_get_functiondef", Newer, static one => one.Definition);
+        catalog.Add("pg_function_is_visible", [SqlType.Oid], SqlType.Boolean, IsVisible, Traits);
+        AddText("pg_get_function_result", Traits, static one => one.Result);
+        AddText("pg_get_function_arguments", Traits, static one => one.DescribeParameters(withDefaults: true));
+        AddText("pg_get_function_identity_arguments", Traits, static one => one.DescribeParameters(withDefaults: false));
+        AddText("pg_get_functiondef", Traits, static one => one.Definition);
 
         // Every body is stored as a text, which prosrc has.
-        AddText("pg_get_function_sqlbody", Newer, static _ => null);
-        catalog.Add("to_regproc", [SqlType.Text], SqlType.RegProc, TryFind, Newer);
-        catalog.Add("to_regprocedure", [SqlType.Text], SqlType.RegProcedure, TryFind, Newer);
-        catalog.Add("oidvectortypes", [SqlType.OidVector], SqlType.Text, ListTypes, Newer);
+        AddText("pg_get_function_sqlbody", Traits, static _ => null);
+        catalog.Add("to_regproc", [SqlType.Text], SqlType.RegProc, TryFind, Traits);
+        catalog.Add("to_regprocedure", [SqlType.Text], SqlType.RegProcedure, TryFind, Traits);
+        catalog.Add("oidvectortypes", [SqlType.OidVector], SqlType.Text, ListTypes, Traits);
 
         void AddText(string name, FunctionTraits traits, Func<IRoutineTexts, string?> text) =>
             catalog.Add(name, [SqlType.Oid], SqlType.Text, call => RoutineOf(call) is { } one ? SqlValue.Text(text(one)) : default, traits);

@@ -27,8 +27,8 @@ internal static class SessionFunctions
         catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(), Schemas, FunctionTraits.Stable);
         catalog.Add("pg_encoding_to_char", SqlType.Integer, name,
             number => SqlValue.Text(number.AsInt64 == BuiltInObjects.Utf8 ? "UTF8" : ""));
-        catalog.Add("getdatabaseencoding", [], name, _ => SqlValue.Text("UTF8"), FunctionTraits.Stable | FunctionTraits.SinceThird);
-        catalog.Add("pg_char_to_encoding", [name], SqlType.Integer, NumberOfEncoding, FunctionTraits.Stable | FunctionTraits.SinceThird);
+        catalog.Add("getdatabaseencoding", [], name, _ => SqlValue.Text("UTF8"), FunctionTraits.Stable);
+        catalog.Add("pg_char_to_encoding", [name], SqlType.Integer, NumberOfEncoding, FunctionTraits.Stable);
     }
 
     /// <summary>True for a call whose result depends on the search path.</summary>

@@ -7,7 +7,7 @@ internal static class TriggerFunctions
     {
         catalog.Add("pg_get_triggerdef", [SqlType.Oid], SqlType.Text, Describe, FunctionTraits.ReadsDefinitions);
         catalog.Add("pg_get_triggerdef", [SqlType.Oid, SqlType.Boolean], SqlType.Text, Describe, FunctionTraits.ReadsDefinitions);
-        catalog.Add("pg_trigger_depth", [], SqlType.Integer, Depth, FunctionTraits.ReadsSession | FunctionTraits.SinceThird);
+        catalog.Add("pg_trigger_depth", [], SqlType.Integer, Depth, FunctionTraits.ReadsSession);
     }
 
     private static SqlValue Describe(Invocation call) =>

@@ -19,7 +19,7 @@ internal static class TypeLimits
 
     public static void AddTo(FunctionCatalog catalog)
     {
-        const FunctionTraits Traits = FunctionTraits.Stable | FunctionTraits.SinceThird;
+        const FunctionTraits Traits = FunctionTraits.Stable;
         AddLimit("_pg_char_max_length", static type => type.Length);
         AddLimit("_pg_numeric_precision", static type => DigitsOf(type).Precision);
         AddLimit("_pg_numeric_scale", ScaleOf);

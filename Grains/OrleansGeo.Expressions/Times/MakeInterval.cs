@@ -12,7 +12,7 @@ internal static class MakeInterval
         ImmutableArray<SqlType> types = [.. Enumerable.Repeat(SqlType.Integer, Parameters.Length - 1), SqlType.Double];
         for (var count = 0; count <= types.Length; count++)
         {
-            catalog.Add(Name, types[..count], SqlType.Interval, Create, FunctionTraits.SinceThird);
+            catalog.Add(Name, types[..count], SqlType.Interval, Create);
         }
     }
 

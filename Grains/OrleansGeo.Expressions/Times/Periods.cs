@@ -11,7 +11,7 @@ internal static class Periods
             SqlType[] ends = [type, SqlType.Interval];
             foreach (var (first, second) in ends.SelectMany(_ => ends, static (a, b) => (a, b)))
             {
-                var traits = FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird;
+                var traits = FunctionTraits.AcceptsNulls;
                 if (type == SqlType.TimestampTz && (first != type || second != type))
                 {
                     traits |= FunctionTraits.Stable | FunctionTraits.ReadsZone;

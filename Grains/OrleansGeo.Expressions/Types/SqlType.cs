@@ -191,9 +191,6 @@ internal sealed record SqlType(TypeKind Kind)
 
     public bool IsNetwork => Kind is TypeKind.Inet or TypeKind.Cidr;
 
-    /// <summary>Whether this is citext, money, inet or cidr, or an array of one. Nodes below cluster version 3 lack these.</summary>
-    public bool IsSinceThird => (Element ?? this) is { IsNetwork: true } or { Kind: TypeKind.Citext or TypeKind.Money };
-
     /// <summary>Whether different texts can be equal. An index then has keys that are made from the texts.</summary>
     public bool HasLooseEquality => Kind == TypeKind.Citext || Collation is { IsDeterministic: false };
 

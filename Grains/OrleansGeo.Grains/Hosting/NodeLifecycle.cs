@@ -57,6 +57,11 @@ internal sealed partial class NodeLifecycle(
 
     void INodeEvents.SeedsAwaited(Node of, IReadOnlyList<string> seeds) => LogSeedsAwaited(of.Identity.Name, string.Join(", ", seeds));
 
+    void INodeEvents.UpgradesAwaited(Node of, IReadOnlyList<string> members) =>
+        LogUpgradesAwaited(of.Identity.Name, string.Join(", ", members));
+
+    void INodeEvents.OlderBuildIgnored(Node of, NodeId peer) => LogOlderBuild(of.Identity.Name, of.System.NameOf(peer));
+
     private async Task StartAsync(CancellationToken cancellation)
     {
         if (options.Node.Name != silo.Name)
@@ -241,8 +246,17 @@ internal sealed partial class NodeLifecycle(
     private partial void LogClockIgnored(string name, long seconds, string direction);
 
     [LoggerMessage(11, LogLevel.Warning, "Node {Name} starts for the first time and waits for a majority of the other seed nodes. These "
-        + "have not answered: {Seeds}.")]
+        + "have not answered: {Seeds}. Seeds answer each other only if they run the same build.")]
     private partial void LogSeedsAwaited(string name, string seeds);
+
+    [LoggerMessage(12, LogLevel.Warning, "Node {Name} has data of an old release, and serves nothing until all nodes run this build. It "
+        + "waits for: {Members}. Start them with this build. If one is permanently lost, name it in --migrate-without. See "
+        + "docs/operations.md.")]
+    private partial void LogUpgradesAwaited(string name, string members);
+
+    [LoggerMessage(13, LogLevel.Error, "Node {Name} ignores node {Peer}, which runs a build that is too old. Start that node with this "
+        + "build. See docs/operations.md.")]
+    private partial void LogOlderBuild(string name, string peer);
 
     [LoggerMessage(5, LogLevel.Error, "Unhandled exception, which is a bug.")]
     private partial void LogBug(Exception bug);

@@ -16,19 +16,14 @@ internal static class JoinCodec
     public static byte[] Encode(JoinRequest join)
     {
         var writer = new CodecWriter();
-        var hasVersion = join.Newest != ClusterVersion.Initial;
-        writer.WriteByte(hasVersion ? WithClusterVersion : Version);
+        writer.WriteByte(WithClusterVersion);
         writer.WriteString(join.ClusterId);
         writer.WriteString(join.Name);
         writer.WriteString(join.Region);
         writer.WriteString(join.Zone);
         writer.WriteOptional(join.HttpAddress);
         writer.WriteBytes(join.Token.AsSpan());
-        if (hasVersion)
-        {
-            writer.WriteInt32((int)join.Newest);
-        }
-
+        writer.WriteInt32((int)join.Newest);
         return writer.ToArray();
     }
 
@@ -40,7 +35,7 @@ internal static class JoinCodec
             reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadOptionalString(),
             [.. reader.ReadBytes()])
         {
-            Newest = format >= WithClusterVersion ? (ClusterVersion)reader.ReadInt32() : ClusterVersion.Initial,
+            Newest = format >= WithClusterVersion ? (ClusterVersion)reader.ReadInt32() : ClusterVersions.Unstated,
         };
         reader.ExpectEnd("a request to join");
         return join;

@@ -51,9 +51,6 @@ internal static class NodeJoining
         {
             cancellation.ThrowIfCancellationRequested();
             var reply = await AskAsync(settings, request, cancellation);
-
-            // A member whose build knows no cluster version cannot read that request. Any other member refuses this one, too.
-            reply = reply.IsRefused ? await AskAsync(settings, request with { Newest = ClusterVersion.Initial }, cancellation) : reply;
             if (reply.Answer is { } answer)
             {
                 var name = answer.Nodes.First(member => member.Id == answer.Node).Name;

@@ -13,7 +13,7 @@ internal sealed class PeerAnswers(Node node)
     /// <summary>Executes the requests of a call, or refuses an envelope that is not a call to this node.</summary>
     /// <exception cref="TimeoutException">It is not known whether the requests were executed.</exception>
     public Task<byte[]> AnswerAsync(Envelope call, CancellationToken cancellation) =>
-        call.To != node.Id ? Task.FromResult(Refuse(call))
+        call.To != node.Id || node.Version.Refuses(call) ? Task.FromResult(Refuse(call))
         : call.Messages is [RangeRequest request] ? AnswerOneAsync(call, request, cancellation)
         : call.Messages.Count > 1 && call.Messages.All(static message => message is RangeRequest) ? AnswerSharedAsync(call, cancellation)
         : Task.FromResult(Refuse(call));

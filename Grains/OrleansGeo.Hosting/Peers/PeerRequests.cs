@@ -18,8 +18,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
     private Dictionary<(NodeId To, RangeId? Range), SharedCall> _unsent = [];
 
     // A change enters its range in the same way from every node.
-    public bool SendsOwn(RangeOperation operation) =>
-        RequestKinds.Of(operation, node.System.Version) != RequestKind.Other && carrier.ReachesOwnNode;
+    public bool SendsOwn(RangeOperation operation) => RequestKinds.Of(operation) != RequestKind.Other && carrier.ReachesOwnNode;
 
     public bool TrySend(NodeId to, RangeRequest request, Task call)
     {
@@ -28,7 +27,7 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
             return false;
         }
 
-        var kind = RequestKinds.Of(request.Operation, node.System.Version);
+        var kind = RequestKinds.Of(request.Operation);
         if (kind != RequestKind.Other && !SharedCall.WritesOf(request.Operation).IsEmpty)
         {
             Share(record, kind, request, call);

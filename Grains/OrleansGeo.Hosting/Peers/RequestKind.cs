@@ -3,7 +3,7 @@ namespace OrleansGeo.Hosting;
 /// <summary>The kind of a request. On silos, it selects the grain and its method.</summary>
 internal enum RequestKind
 {
-    /// <summary>A read, a row lock, or a request to a node itself; also every request while the cluster has nodes of 0.1.0.</summary>
+    /// <summary>A read, a row lock, or a request to a node itself.</summary>
     Other,
     Write,
     Transact,
@@ -19,9 +19,8 @@ internal enum RequestKind
 
 internal static class RequestKinds
 {
-    public static RequestKind Of(RangeOperation operation, ClusterVersion version) => operation.Unwrapped switch
+    public static RequestKind Of(RangeOperation operation) => operation.Unwrapped switch
     {
-        _ when version < ClusterVersion.TaggedFields => RequestKind.Other,
         RangeOperation.Write => RequestKind.Write,
         RangeOperation.WriteIntents or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents

@@ -96,8 +96,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         RequestState scope, ChangeRequest request, ChangeCursor? cursor)
     {
         var (database, error) = await catalog.DatabaseAsync(scope, request.Database);
-        var endsAtDrops = request.WithDrops && core.View.Version >= ClusterVersion.TaggedFields;
-        var all = database is null ? null : new ChangeSource(database, 0, endsAtDrops);
+        var all = database is null ? null : new ChangeSource(database, 0, request.WithDrops);
         if (all is null || request.Table is not { } name)
         {
             return (all, error);

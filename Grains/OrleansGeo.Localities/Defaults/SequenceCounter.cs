@@ -238,7 +238,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     private long ValueAt(decimal next) => Limits?.ValueAt(next, Sequence.Increment) ?? (long)next;
 
     private byte[] RowOf(decimal next, bool isUncalled) =>
-        !isUncalled || (Limits is null && core.View.Version < ClusterVersion.Third) ? Encode(next)
+        !isUncalled ? Encode(next)
         : RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next)), new ColumnValue(UncalledId, Datum.FromDecimal(next))]);
 
     // Returns true if the counter has reached the value after the skipped ones. It may have fallen since it was read.

@@ -68,8 +68,8 @@ internal sealed class SequenceReservations(GatewayServices core)
     /// <summary>
     /// True if a write of a counter crosses regions. Other sequences reserve values only while they are busy, because a restart loses them.
     /// </summary>
-    public bool IsAlwaysReserved(SequenceCounter counter) => core.View.Version >= ClusterVersion.Third
-        && core.Router.Find(core.View, counter.Key) is { Goal: SurvivalGoal.Region } or { IsGlobal: true };
+    public bool IsAlwaysReserved(SequenceCounter counter) =>
+        core.Router.Find(core.View, counter.Key) is { Goal: SurvivalGoal.Region } or { IsGlobal: true };
 
     /// <summary>True if this node has handed out more than half of its reservation.</summary>
     public bool RunsLow(Key counter) => _byCounter.GetValueOrDefault(counter) is { IsReturned: false } own && 2 * own.Left < own.Size;

@@ -203,7 +203,7 @@ internal sealed class Sequences(GatewayServices core)
 
     private async Task<GeoError?> RefillAsync(RequestState scope, Supply supply, SequenceCounter counter, int missing, bool mustStayHere)
     {
-        var isReserved = counter.Block == 1 && core.View.Version >= ClusterVersion.Third;
+        var isReserved = counter.Block == 1;
         if (isReserved ? !mustStayHere && await AskLeaseholderAsync(scope, supply, counter, missing) : missing == 0)
         {
             return null;

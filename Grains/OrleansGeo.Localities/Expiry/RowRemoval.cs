@@ -46,7 +46,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         }
 
         // A dropped table can be read, but never changes.
-        scope.PassesLocks = core.View.Version >= ClusterVersion.TaggedFields;
+        scope.PassesLocks = true;
         var error = await RemoveExpiredAsync(scope, rows.Where(one => !core.View.Dropped.ContainsKey(one.Table.Id)));
         scope.PassesLocks = false;
         return error;

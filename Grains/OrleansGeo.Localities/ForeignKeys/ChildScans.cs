@@ -173,8 +173,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             : null));
     }
 
-    private bool KeepsOnlyResult(OpenTransaction transaction) =>
-        transaction.Statement is { ForgetsQueries: true } && core.View.Version >= ClusterVersion.Third;
+    private static bool KeepsOnlyResult(OpenTransaction transaction) => transaction.Statement is { ForgetsQueries: true };
 
     // The spans are those of all regions. A row can become a child without a change of an index that lacks one of the columns.
     private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)

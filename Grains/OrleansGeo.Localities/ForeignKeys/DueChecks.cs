@@ -35,6 +35,6 @@ internal sealed record DueChecks(List<(ForeignKey Key, LostParent[] Parents)> Lo
         checks.Wanted.Sort(static (one, other) => one.Cause.CompareTo(other.Cause));
         return checks;
 
-        Datum[]? ParentOf(ForeignKey key, RowLocations row) => key.RequiredParentOf(RowEffect.Current(transaction.Writes, row));
+        Datum[]? ParentOf(ForeignKey key, RowLocations row) => key.ParentOf(RowEffect.Current(transaction.Writes, row));
     }
 }

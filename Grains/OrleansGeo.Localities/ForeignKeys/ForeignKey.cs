@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>A foreign key with the records of both its tables. Pure.</summary>
-internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, ReferencedKey parent, ClusterVersion version)
+internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, ReferencedKey parent)
 {
     public ForeignKeySpec Spec => spec;
 
@@ -70,10 +70,6 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
     /// <summary>Returns the values of the parent that a row of the child names; null if there is no row, or if it names none.</summary>
     public Datum[]? ParentOf(Datum[]? row) => RowReferences.ValuesOf(row, Columns) is { } values ? WithoutPadding(values) : null;
 
-    /// <summary>Does the same for a new child. Older nodes would miss a padded one when they delete its parent.</summary>
-    public Datum[]? RequiredParentOf(Datum[]? row) =>
-        version >= ClusterVersion.Third ? ParentOf(row) : RowReferences.ValuesOf(row, Columns);
-
     /// <summary>Returns the values of a child as its parent stores them.</summary>
     public Datum[] WithoutPadding(Datum[] values) => !MayBePadded.Contains(true) ? values
         : [.. values.Select((value, i) => MayBePadded[i] && !value.IsNull ? Datum.FromString(value.AsString().TrimEnd(' ')) : value)];
@@ -87,7 +83,7 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
     }
 
     private static ForeignKey? Of(SystemView view, ForeignKeySpec spec, TableInfo child, TableInfo parent) =>
-        ReferencedKey.Find(parent, spec.Link!.ParentColumnIds) is { } key ? new(spec, child, key, view.Version) : null;
+        ReferencedKey.Find(parent, spec.Link!.ParentColumnIds) is { } key ? new(spec, child, key) : null;
 
     private static TableInfo? Find(SystemView view, long id, TableInfo known) =>
         id == known.Id ? known : view.Dropped.ContainsKey(id) ? null : view.TableOf(id)?.Info;

@@ -28,7 +28,7 @@ internal sealed record WantedParent(ForeignKey Key, Datum[] Values, int Cause)
                 }
 
                 wanted.AddRange(rows.Where(row => row.HasNew(key.Columns))
-                    .Select(row => (Values: key.RequiredParentOf(latest[row.Row.Name]), row.Cause))
+                    .Select(row => (Values: key.ParentOf(latest[row.Row.Name]), row.Cause))
                     .Where(static row => row.Values is not null).DistinctBy(static row => RowReferences.NameOf(row.Values))
                     .Select(row => new WantedParent(key, row.Values!, row.Cause)));
             }
@@ -154,7 +154,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
             return locks.ShareParentsAsync(scope, keys, at);
         }
 
-        if (!transaction.EndsWithRequest || !ParentLocks.AreTaken(core))
+        if (!transaction.EndsWithRequest || !ParentLocks.AreTaken)
         {
             return Task.FromResult(new LockResult([], null, null));
         }

@@ -92,7 +92,7 @@ internal sealed class ReferenceChecks
         return null;
     }
 
-    private Key[] FindUnshared(GatewayServices core, RequestState scope) => _parents is null || !ParentLocks.AreTaken(core)
+    private Key[] FindUnshared(GatewayServices core, RequestState scope) => _parents is null || !ParentLocks.AreTaken
         ? []
         : [.. _parents.Keys.Where(key => scope.Holder is not { } holder || !new ParentLocks(core, holder).IsShared(key))];
 }

@@ -82,7 +82,7 @@ internal sealed class RequestHomes(GatewayServices core)
 
     private RequestHome? Of(RangeDescriptor? range)
     {
-        if (range is null || core.View.Version < ClusterVersion.TaggedFields)
+        if (range is null)
         {
             return null;
         }

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Makes the calls of a <see cref="FragmentScan"/>. It needs <see cref="ClusterVersion.TaggedFields"/>.
+/// Makes the calls of a <see cref="FragmentScan"/>.
 /// <para>
 /// <b>A strong scan of several partitions</b> saves the round trip for its timestamp. Each leaseholder reads at a timestamp of its own,
 /// which is at or above its acknowledged writes. It also tells since when its answer has been the same. So the lowest of these timestamps

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Makes the calls of a <see cref="FragmentScan"/> in an open transaction. It needs <see cref="ClusterVersion.Third"/>.
+/// Makes the calls of a <see cref="FragmentScan"/> in an open transaction.
 /// <para>
 /// A range reads at the highest timestamp that the transaction may have to see there (see <see cref="OpenReads"/>), and tells since when
 /// its answer has been the same. So the answer is valid for a period. If that begins after the timestamp of the transaction, this moves up.

@@ -41,7 +41,7 @@ internal sealed class LatestTimestamps(GatewayServices core)
             : core.Router.TryGetLeaseholder(range.Id, out var cached) ? cached
             : core.Host.LeaderHint(range.Id) is { IsSome: true } known ? known
             : LeaseholderGuess.Of(core, range);
-        return core.View.Version >= ClusterVersion.TaggedFields && core.Host.IsLive(node) ? node : NodeId.None;
+        return core.Host.IsLive(node) ? node : NodeId.None;
     }
 
     private async Task<CallEnd> AskEachAsync(RequestState scope, (RangeDescriptor Range, KeySpan Span)[] parts) =>

@@ -205,7 +205,7 @@ internal sealed class RowWrites(
             RefusalReason.EntryTooLarge => TransactionRefusals.StoresTooMuch with { Field = null },
             RefusalReason.TooLarge when refused.Index != 0 => new(
                 GeoErrorKind.TooLarge, "key-too-large", $"an index entry of the row would take more than {GeoLimits.KeyBytesMax} bytes"),
-            RefusalReason.TooLarge => TransactionRefusals.RowTooLarge(RowLimit.BytesMax(table)),
+            RefusalReason.TooLarge => TransactionRefusals.RowTooLarge,
             _ => new(
                 GeoErrorKind.PreconditionFailed,
                 "precondition-failed",

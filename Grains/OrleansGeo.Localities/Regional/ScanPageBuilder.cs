@@ -117,8 +117,7 @@ internal sealed class ScanPageBuilder
     /// <summary>True if replicas have all that they need to decide which rows belong to the scan.</summary>
     public bool CanReplicasCount => !NeedsRows && CanReplicasSelect;
 
-    private bool CanReplicasSelect => (_index is null || _filtersEntries) && _host.System.Version >= ClusterVersion.TaggedFields
-        && (_host.System.Version >= ClusterVersion.Third || !_scan.Where.Any(one => RowFilter.NeedsTypes(_layout, one)));
+    private bool CanReplicasSelect => _index is null || _filtersEntries;
 
     /// <summary>Returns the operation that reads the next rows of a stored span.</summary>
     public RangeOperation.Scan ScanOf(KeySpan place, HlcTimestamp? at) => _scan.Where.IsEmpty || !CanReplicasSelect
@@ -346,7 +345,7 @@ internal sealed class ScanPageBuilder
     public ScanPage End(KeySpan? rest, HlcTimestamp at) => new([.. _rows], rest is not { IsEmpty: false } left ? null
         : new PageToken(_table.Id, _table.SchemaVersion, PageToken.HashOf(_name, _scan), at, left)
         {
-            ColumnIds = _host.System.Version >= ClusterVersion.TaggedFields ? NamedColumnIds() : [],
+            ColumnIds = NamedColumnIds(),
         }.Seal(TokenKeys.Current(_host)));
 
     private ImmutableArray<int> NamedColumnIds()

@@ -137,7 +137,7 @@ internal sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray
     private const byte WithColumns = 2;
     private const byte Kind = (byte)'p';
 
-    /// <summary>The ids of the columns that the query names; none before <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    /// <summary>The ids of the columns that the query names; none in an old token.</summary>
     public ImmutableArray<int> ColumnIds { get; init; } = [];
 
     /// <summary>Returns the token as text.</summary>

@@ -6,8 +6,8 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The keys of tokens and cursors. A cluster that is installed again from the same cluster file has the same secret, and gives the same ids
-/// to other tables. So tokens are bound to the instance id, from <see cref="ClusterVersion.TaggedFields"/> on. Tokens from before are
-/// unbound: their key is the secret itself.
+/// to other tables. So tokens are bound to the instance id. Tokens from before the cluster had one are unbound:
+/// their key is the secret itself.
 /// </summary>
 internal static class TokenKeys
 {
@@ -17,11 +17,10 @@ internal static class TokenKeys
     public static GeoError NotKnownYet { get; } = GatewayServices.Deadline("this node cannot check the token yet; nothing was done");
 
     /// <summary>True if new tokens are bound to this installation of the cluster.</summary>
-    public static bool AreBound(SystemView view) => view is { Version: >= ClusterVersion.TaggedFields, InstanceId: not null };
+    public static bool AreBound(SystemView view) => view.InstanceId is not null;
 
     /// <summary>True if bound tokens may exist that this node cannot check. A node that has just joined has no system data.</summary>
-    public static bool IsBoundKeyUnknown(SystemView view) =>
-        view.InstanceId is null && (view.Version >= ClusterVersion.TaggedFields || view.IsEmpty);
+    public static bool IsBoundKeyUnknown(SystemView view) => view.InstanceId is null;
 
     /// <summary>Returns the key of new tokens.</summary>
     public static ReadOnlySpan<byte> Current(IGatewayHost host) => AreBound(host.System) ? Bound(host) : host.TokenSecret.Span;

@@ -262,7 +262,7 @@ internal sealed class CatalogReader(GatewayServices core)
         var table = SystemRecords.DecodeTable(bytes, found.Values[1].Version);
         scope.AddTable(table.Info);
         error = RowlessObjects.CheckIsTable(table.Info.Spec) ?? await core.RefreshSystemAsync(scope);
-        return error is not null ? (null, error) : (table.Under(core.View.Version), null);
+        return error is not null ? (null, error) : (table, null);
     }
 
     private async ValueTask<(DatabaseRecord? Database, GeoError? Error)> AskForDatabaseAsync(RequestState scope, string name)

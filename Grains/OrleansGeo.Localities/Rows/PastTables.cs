@@ -31,8 +31,8 @@ internal static class PastTables
     }
 
     /// <summary>
-    /// Returns the oldest timestamp whose partitions are known. It is zero unless the table stopped being regional by row before
-    /// <see cref="ClusterVersion.TaggedFields"/>, when the record could not hold the time of that change.
+    /// Returns the oldest timestamp whose partitions are known. It is zero unless the table stopped being regional by row, and its old
+    /// record does not have the time of that change.
     /// </summary>
     public static HlcTimestamp KnownFrom(TableRecord table)
     {

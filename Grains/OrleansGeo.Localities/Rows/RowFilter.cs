@@ -5,9 +5,6 @@ namespace OrleansGeo.Localities;
 /// <summary>Validates the conditions of a scan, and tests decoded rows of a table with them. One thread at a time may use it.</summary>
 internal sealed class RowFilter
 {
-    /// <summary>The reason why a request needs <see cref="ClusterVersion.Third"/>, if <see cref="IsMisreadByOlderBuilds"/>.</summary>
-    public const string DeclaredNeed = "a condition compares by the declared type of its column";
-
     private readonly RowLayout _layout;
     private readonly ImmutableArray<ScanCondition> _where;
     private ConditionTest? _test;
@@ -38,15 +35,6 @@ internal sealed class RowFilter
         var comparisons = 0;
         return Check(layout, condition, 0, ref comparisons);
     }
-
-    /// <summary>True if a valid condition has a <see cref="DeclaredComparison"/>.</summary>
-    public static bool NeedsTypes(RowLayout layout, ScanCondition condition) =>
-        condition.Comparisons().Any(one => DeclaredComparison.TypeOf(layout.Types[layout.PositionOf(one.Column)], one) is not null);
-
-    /// <summary>True if builds before <see cref="ClusterVersion.Third"/> may select other rows by a condition.</summary>
-    public static bool IsMisreadByOlderBuilds(RowLayout layout, ScanCondition condition) =>
-        Check(layout, condition) is null && (NeedsTypes(layout, condition) || condition.Comparisons().Any(one =>
-            one.Literal.Type == DatumType.String && layout.Types[layout.PositionOf(one.Column)].Respell(one.Literal) != one.Literal));
 
     /// <summary>True when the position of every condition's column satisfies a predicate.</summary>
     public bool AreAllOn(Func<int, bool> predicate) =>

@@ -16,7 +16,7 @@ internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
         Key.Length > GeoLimits.KeyBytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero) { Index = index.State.Id }
 
         // The entry holds columns of the row and its key. Clients treat it as a row that is too large.
-        : Value.Length > index.ValueBytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero)
+        : Value.Length > RowLimit.BytesMax ? new(position, RefusalReason.TooLarge, HlcTimestamp.Zero)
         : null;
 }
 
@@ -84,9 +84,6 @@ internal sealed class RowIndex
 
     /// <summary>The state of the index.</summary>
     public IndexState State { get; }
-
-    /// <summary>The maximum size of the value of an entry.</summary>
-    public int ValueBytesMax => RowLimit.BytesMax(_layout.Table);
 
     /// <summary>The order of each part in the keys; empty if all have the default.</summary>
     public ImmutableArray<PartOrder> Orders { get; }

@@ -30,7 +30,7 @@ internal sealed class RowLayout
             _positions.Add(columns[i].Name, i);
         }
 
-        Types = [.. columns.Select(column => TypeOf(column) with { HasOlderReaders = table.HasOlderReaders })];
+        Types = [.. columns.Select(TypeOf)];
         var all = Enumerable.Range(0, columns.Length);
         _histories = [.. all.Select(table.HistoryOf)];
         _widened = [.. all.Where(position => _histories[position]?.FormerType is not null)];
@@ -125,8 +125,8 @@ internal sealed class RowLayout
 
     /// <summary>Returns the error for a long decimal, NaN or an infinity in a request, unless its column can hold it.</summary>
     public GeoError? CheckDeclared(int position, Datum value, string field) => Types[position].Allows(value) ? null : new(
-        GeoErrorKind.Unprocessable, Types[position].IsDeclared ? "upgrade-needed" : "wrong-type",
-        $"the value for {Column(position).Name}: {Types[position].WhyRefuses(value)}", field);
+        GeoErrorKind.Unprocessable, "wrong-type",
+        $"the value for {Column(position).Name}: {DatumText.WhyUndeclaredRefuses(value)}", field);
 
     /// <summary>Does the same for a value that rows are compared with. It must be a value of the declared type.</summary>
     public GeoError? CheckBound(int position, Datum value, string field)

@@ -71,7 +71,7 @@ internal static class RowMapper
         }
 
         mapped = new(kind, rowKey, bytes, write.Precondition);
-        return error ?? RowLimit.Check(table, bytes.Length);
+        return error ?? RowLimit.Check(bytes.Length);
     }
 
     /// <summary>Does the same for a put or insert of a whole row. It has no use for names and defaults.</summary>
@@ -112,7 +112,7 @@ internal static class RowMapper
 
         var error = TryEncode(layout, spelled, row, out var bytes);
         mapped = new(kind, rowKey, bytes, Precondition.None);
-        return error ?? RowLimit.Check(layout.Table, bytes.Length);
+        return error ?? RowLimit.Check(bytes.Length);
     }
 
     /// <summary>Returns the error for a null in a column that accepts none.</summary>
@@ -388,7 +388,7 @@ internal static class RowMapper
             stored[i] = new(layout.ValueIds[i], value, KeepsNull: value.IsNull && !layout.Missing(position).IsNull);
         }
 
-        var keepsKey = layout.SpelledKeyPositions.Length > 0 && !layout.Table.HasOlderReaders;
+        var keepsKey = layout.SpelledKeyPositions.Length > 0;
         bytes = RowCodec.Encode(keepsKey ? WithSpelledKey(layout, spelledKey, stored) : stored);
         return null;
     }

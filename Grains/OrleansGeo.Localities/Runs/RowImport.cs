@@ -13,14 +13,8 @@ namespace OrleansGeo.Localities;
 internal sealed class RowImport(
     GatewayServices core, CatalogReader catalog, GroupedWrites groups, RowWrites singles, ImportRows request, string idempotencyKey)
 {
-    /// <summary>Test builds only: a node that has not learned of an upgrade writes a repeated batch row by row.</summary>
-    public const string BugTrustsOldVersion = "runs.trusts-old-version";
-
     /// <summary>Test builds only: rows are written one by one without a look at the records of runs.</summary>
     public const string BugSkipsRecords = "runs.skips-records";
-
-    /// <summary>Test builds only: runs write rows again that an attempt before the upgrade of the cluster has written.</summary>
-    public const string BugForgetsUpgrade = "runs.forgets-upgrade";
 
     // A row that is not decided has an error if its run has failed, and none if it is left to a single write.
     private readonly bool[] _isDecided = new bool[request.Writes.Length];
@@ -39,11 +33,6 @@ internal sealed class RowImport(
 
     // Index entries change in a transaction with their row. A table that was regional by row may have the records of this request anywhere.
     private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
-
-    // Before the cluster had runs, an attempt wrote its rows one by one and declined nothing. Each row that it wrote has a version.
-    private bool MayPredateRuns => (Table.SchemaVersion > 1 || _table.Version <= core.View.VersionSince)
-        && core.Host.Clock < core.View.VersionSince.AddMillis((long)(IdempotencyTable.Kept + TimeSpan.FromHours(1)).TotalMilliseconds)
-        && !PlantedBug.Is(BugForgetsUpgrade);
 
     public async Task<GeoResult<ImportedRows>> RunAsync(RequestState scope)
     {
@@ -88,18 +77,10 @@ internal sealed class RowImport(
             _errors[position] = _isDecided[position] ? _errors[position] : null;
         }
 
-        // Another node may know the new version already, and have written an earlier attempt as runs.
-        if (!PlantedBug.Is(BugTrustsOldVersion) && await core.RefreshOldVersionAsync(scope, ClusterVersion.TaggedFields) is { } unknown)
-        {
-            Array.Fill(_errors, unknown);
-            return;
-        }
-
         await SearchPredecessorsAsync(scope);
         var layout = !IsByRow(Table) ? Table
             : Table.Earlier.LastOrDefault(earlier => earlier.Table.Id == Table.Id && !IsByRow(earlier.Table))?.Table;
-        if (layout is null || _hasBegunBefore || core.View.Version < ClusterVersion.TaggedFields
-            || (!TakesRuns && PlantedBug.Is(BugSkipsRecords)))
+        if (layout is null || _hasBegunBefore || (!TakesRuns && PlantedBug.Is(BugSkipsRecords)))
         {
             return;
         }
@@ -181,7 +162,7 @@ internal sealed class RowImport(
         var writes = isWritten ? SortedRuns.FirstRun(core, rows[..alike]) : [KeyWrite.Nothing(rows[0].Key)];
         return new(writes, name.Id, name.BodyHash, name.RetainMs, MayRepeat: true)
         {
-            Run = isWritten ? RunRules.Plain with { NeedsNewKeys = MayPredateRuns } : RunRules.Plain with { Declined = alike },
+            Run = isWritten ? RunRules.Plain : RunRules.Plain with { Declined = alike },
             Expiry = isWritten ? RowLayout.Of(Table).Expiry : null,
         };
     }
@@ -239,7 +220,7 @@ internal sealed class RowImport(
     private async Task<HashSet<int>> WriteGroupsAsync(RequestState scope)
     {
         var (table, layout, others, open) = (Table, RowLayout.Of(Table), Undecided(), new HashSet<int>());
-        if (others.Length < 2 || core.View.Version < ClusterVersion.TaggedFields
+        if (others.Length < 2
             || !(NeedsTransactions(table) || Array.Exists(others, one => layout.Constraints.NeedsStoredRow(_batch.Writes[one]))))
         {
             return open;

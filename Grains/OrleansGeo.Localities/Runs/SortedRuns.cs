@@ -63,7 +63,7 @@ internal static class SortedRuns
     /// <param name="core">The gateway.</param>
     /// <param name="scope">The state of the request.</param>
     /// <param name="rows">The puts, in the order of their keys.</param>
-    /// <param name="rules">The rules. Only plain ones are possible before <see cref="ClusterVersion.TaggedFields"/>.</param>
+    /// <param name="rules">The rules.</param>
     /// <param name="kept">Receives the keys that the rules have kept from being written.</param>
     /// <param name="outlastsOutages">Each run is repeated until the request is over, and is still executed only once.</param>
     public static async Task<(HlcTimestamp Version, CallEnd? Failure)> PutAsync(
@@ -71,8 +71,6 @@ internal static class SortedRuns
         bool outlastsOutages = false)
     {
         var (newest, failure) = (HlcTimestamp.Zero, (CallEnd?)null);
-        var run = core.View.Version >= ClusterVersion.TaggedFields ? rules : null;
-        Invariant.Holds(run is not null || rules == RunRules.Plain);
         await SendAsync(scope, 0, rows.Length, async (fork, from, to) =>
         {
             var name = RowWrites.Unnamed(core);
@@ -80,7 +78,8 @@ internal static class SortedRuns
             {
                 var writes = FirstRun(core, rows.Span[from..to]);
                 var end = await core.AskAsync(
-                    fork, writes[0].Key, new RangeOperation.Write(writes, name.Id, name.BodyHash, name.RetainMs, round > 0) { Run = run });
+                    fork, writes[0].Key,
+                    new RangeOperation.Write(writes, name.Id, name.BodyHash, name.RetainMs, round > 0) { Run = rules });
                 var (version, taken) = end.Outcome switch
                 {
                     RangeOutcome.RunDecided decided => (decided.Result.Version, decided.Result.Rows),

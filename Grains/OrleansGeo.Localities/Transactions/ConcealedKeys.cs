@@ -26,7 +26,7 @@ internal static class ConcealedKeys
             }
         }
 
-        if (concealed is null || core.Host.KnownVersion < ClusterVersion.Third)
+        if (concealed is null)
         {
             return plan.Keys;
         }

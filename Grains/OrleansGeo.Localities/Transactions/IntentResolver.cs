@@ -20,7 +20,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     /// <summary>Test builds only: intents become visible before the record says that they may.</summary>
     public const string BugResolvesEarly = "transactions.resolves-early";
 
-    /// <summary>Test builds only: no commit is announced, as before <see cref="ClusterVersion.Third"/>.</summary>
+    /// <summary>Test builds only: no commit is announced.</summary>
     public const string BugNeverAnnounces = "transactions.never-announces";
 
     /// <summary>
@@ -110,7 +110,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     /// <summary>Removes the work that waits for a write to a range; null if there is none. Pass it to <see cref="EndCarried"/>.</summary>
     public FinishBatch? TakeWaiting(RangeId range)
     {
-        if (core.View.Version < ClusterVersion.Third || _queues.GetValueOrDefault(range) is not { IsEmpty: false, IsUrgent: false } queue)
+        if (_queues.GetValueOrDefault(range) is not { IsEmpty: false, IsUrgent: false } queue)
         {
             return null;
         }
@@ -154,7 +154,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
 
     private bool TryAnnounce(TransactionAttempt attempt, HlcTimestamp at)
     {
-        if (!attempt.MayBeAnnounced || core.View.Version < ClusterVersion.Third || PlantedBug.Is(BugNeverAnnounces))
+        if (!attempt.MayBeAnnounced || PlantedBug.Is(BugNeverAnnounces))
         {
             return false;
         }

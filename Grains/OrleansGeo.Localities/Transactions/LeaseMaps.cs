@@ -77,7 +77,7 @@ internal sealed class LeaseMaps(GatewayServices core)
 
     private LeaseMap? TryDivide(FrozenSet<long> partitions, bool mustBeCheap)
     {
-        if (mustBeCheap && (partitions.Count > CheapRangesMax || core.View.Version < ClusterVersion.Third))
+        if (mustBeCheap && partitions.Count > CheapRangesMax)
         {
             return null;
         }

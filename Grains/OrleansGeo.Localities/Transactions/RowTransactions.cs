@@ -24,11 +24,6 @@ internal sealed class RowTransactions(
             return scope.Fail<TransactionResult>(error!);
         }
 
-        if (await RefuseDeclaredComparisonAsync(scope, request, tables) is { } tooOld)
-        {
-            return scope.Fail<TransactionResult>(tooOld);
-        }
-
         var id = scope.ForwardedAs?.Id ?? (idempotencyKey is null ? core.RandomId() : RequestIds.FromKey(database, idempotencyKey, 0));
         if (GeneratedDefaults.AreMissing(tables, request.Writes))
         {
@@ -73,14 +68,6 @@ internal sealed class RowTransactions(
                 ? Answer(scope, known)
             : await attempt(name);
     }
-
-    // Ranges test the conditions. A node of an older build that executes the whole request would compare other spellings as text.
-    private ValueTask<GeoError?> RefuseDeclaredComparisonAsync(
-        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables) =>
-        core.View.Version < ClusterVersion.Third && request.Conditions.OfType<TransactionCondition.Field>().Any(one =>
-            tables.TryGetValue(one.Table, out var table) && RowFilter.IsMisreadByOlderBuilds(RowLayout.Of(table), one.Condition))
-            ? core.RequireVersionAsync(scope, ClusterVersion.Third, RowFilter.DeclaredNeed, "conditions")
-            : default;
 
     // The versions of one table make the rows of all tables be mapped again.
     private ValueTask<T> MapEarlierAsync<T>(Dictionary<string, TableInfo> tables, Func<T> map) => core.RunAsync(

@@ -127,7 +127,7 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
 
     private async Task<RangeOutcome.TimestampsFound?> TryConfirmAsync(RequestState scope, NodeId node, RangeOperation.ConfirmLeases ask)
     {
-        if (core.View.Version < ClusterVersion.Third || scope.IsOver)
+        if (scope.IsOver)
         {
             return null;
         }

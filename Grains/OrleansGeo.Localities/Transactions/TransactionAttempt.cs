@@ -83,8 +83,7 @@ internal sealed class TransactionAttempt(
     public IReadOnlyList<bool> Created => plan.AddedAnchors == 0 ? _created : _created[plan.AddedAnchors..];
 
     /// <summary>True if a record with so many keys lists them.</summary>
-    public static bool ListsKeys(GatewayServices core, int keys) =>
-        keys <= core.Host.ListedKeysMax || core.View.Version < ClusterVersion.TaggedFields;
+    public static bool ListsKeys(GatewayServices core, int keys) => keys <= core.Host.ListedKeysMax;
 
     /// <summary>
     /// Writes all intents and waits for every answer, so that no message is in flight when the attempt is decided. Returns true
@@ -259,8 +258,7 @@ internal sealed class TransactionAttempt(
     // Only progress counts. A coordinator that is cut off from one of its ranges must not keep the keys of the others locked.
     private void ReportProgress()
     {
-        if (_large is not null && core.Host.Time.GetElapsedTime(_reportedAt) >= s_reportInterval
-            && core.View.Version >= ClusterVersion.TaggedFields)
+        if (_large is not null && core.Host.Time.GetElapsedTime(_reportedAt) >= s_reportInterval)
         {
             _reportedAt = core.Host.Time.GetTimestamp();
             _ = core.AskAsync(core.Host.NewRequest(s_reportTimeout), tag.Anchor, new RangeOperation.ReportProgress(tag));

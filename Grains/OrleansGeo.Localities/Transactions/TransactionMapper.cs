@@ -241,8 +241,8 @@ internal static class TransactionRefusals
 
     private const string CommittedAt = "committedAt";
 
-    public static GeoError RowTooLarge(int bytesMax) => new(
-        GeoErrorKind.TooLarge, "row-too-large", $"the row or one of its index entries would take more than {RowLimit.Show(bytesMax)}");
+    public static GeoError RowTooLarge { get; } = new(
+        GeoErrorKind.TooLarge, "row-too-large", $"the row or one of its index entries would take more than {RowLimit.BytesMax} bytes");
 
     /// <summary>A condition does not hold.</summary>
     /// <param name="position">Its position, from 0.</param>

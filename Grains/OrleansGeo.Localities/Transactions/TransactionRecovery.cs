@@ -74,8 +74,8 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
         static bool IsDecided(TransactionRecord? record) => record is not (null or { Status: TransactionStatus.Staging });
     }
 
-    public async Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout) => core.Host.KnownVersion >= ClusterVersion.TaggedFields
-        && (await core.AskAsync(core.Host.NewRequest(timeout), tag.Anchor, new RangeOperation.AskProgress(tag))).Outcome
+    public async Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout) =>
+        (await core.AskAsync(core.Host.NewRequest(timeout), tag.Anchor, new RangeOperation.AskProgress(tag))).Outcome
             is RangeOutcome.ConditionChecked { Holds: true };
 
     private Task<CallEnd> AskAsync(RequestState scope, TransactionTag tag, bool mustEnd)

@@ -164,7 +164,7 @@ internal sealed class TriggeredWriter(
     {
         var last = steps[^1];
         if (WriteRules.Refuses(steps[0].Write with { Precondition = Precondition.None }, stored is not null, HlcTimestamp.Zero) is not null
-            || WriteRules.Result(last.Write, stored?.Value, RowLimit.BytesMax(last.Row.Table)) is not (var value, null))
+            || WriteRules.Result(last.Write, stored?.Value, RowLimit.BytesMax) is not (var value, null))
         {
             return null;
         }

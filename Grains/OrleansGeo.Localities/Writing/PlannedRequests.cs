@@ -210,7 +210,7 @@ internal sealed partial class PlannedRequests(
             }
         }
 
-        var refusal = plan.Refusal is { Reason: RefusalReason.EntryTooLarge } ? LogEntryLimit.Refusal(core.View.Version) : plan.Refusal;
+        var refusal = plan.Refusal;
         if (refusal is null && (request.TouchesReferences || origin.FiresTriggers)
             && await plan.Transaction.EnforceAsync(core, transactionReads, rows, scope) is (false, var fault))
         {

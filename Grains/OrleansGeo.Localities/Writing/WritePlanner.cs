@@ -180,7 +180,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         var (after, reason) = (default(byte[]), WriteRules.Refuses(write, here is not null, version));
         if (reason is null)
         {
-            (after, reason) = WriteRules.Result(write, here?.Value, RowLimit.BytesMax(row.Table));
+            (after, reason) = WriteRules.Result(write, here?.Value, RowLimit.BytesMax);
         }
 
         if (reason is not null)

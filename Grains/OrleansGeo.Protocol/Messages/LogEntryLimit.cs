@@ -27,7 +27,6 @@ internal static class LogEntryLimit
         return IsExceeded(bytes);
     }
 
-    /// <summary>The refusal of such writes, in a form that every node reads.</summary>
-    public static RangeOutcome.Refused Refusal(ClusterVersion version) =>
-        new(0, version >= ClusterVersion.TaggedFields ? RefusalReason.EntryTooLarge : RefusalReason.TooLarge, HlcTimestamp.Zero);
+    /// <summary>The refusal of such writes.</summary>
+    public static RangeOutcome.Refused Refusal => new(0, RefusalReason.EntryTooLarge, HlcTimestamp.Zero);
 }

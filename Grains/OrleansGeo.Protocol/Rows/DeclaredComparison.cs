@@ -4,8 +4,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// Compares values in a condition of REST as SQL does, where their stored forms have another order or equality: an interval is stored as
-/// text, an array as JSON, a text without its collation, and a label without its position. Ranges do so from
-/// <see cref="ClusterVersion.Third"/>. Pure.
+/// text, an array as JSON, a text without its collation, and a label without its position. Pure.
 /// </summary>
 internal static class DeclaredComparison
 {

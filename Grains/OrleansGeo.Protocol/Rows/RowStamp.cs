@@ -4,7 +4,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The version of a row for SQL, if its transaction has shown that version before the commit. It is stored as a last column that no table
-/// has, and every later write drops it. From <see cref="ClusterVersion.Third"/>: older builds would keep it in a patched row. Pure.
+/// has, and every later write drops it. Pure.
 /// </summary>
 internal static class RowStamp
 {

@@ -25,6 +25,15 @@ internal static class ClusterVersions
     /// <summary>The newest version that this build reads.</summary>
     public const ClusterVersion Newest = (ClusterVersion)SinceAttribute.Newest;
 
+    /// <summary>
+    /// The version of the previous release, and the lowest that a running node can have. Each release raises it, and deletes the code
+    /// for the versions below it. Only their readers stay, in the folders named OldFormats.
+    /// </summary>
+    public const ClusterVersion Minimum = ClusterVersion.Third;
+
+    /// <summary>The version of a message that states none.</summary>
+    public const ClusterVersion Unstated = (ClusterVersion)SinceAttribute.First;
+
     /// <summary>Returns the error of a request that needs a newer cluster version.</summary>
     public static GeoError Refusal(string need, ImmutableArray<string> olderNodes, string? field) => new(
         GeoErrorKind.Unprocessable,

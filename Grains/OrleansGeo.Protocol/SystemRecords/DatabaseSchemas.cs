@@ -32,9 +32,6 @@ internal static class DatabaseSchemas
     /// <summary>Every change of a table writes all names again.</summary>
     public const int CountMax = 1_000;
 
-    /// <summary>True if the record of a database needs <see cref="ClusterVersion.Third"/>.</summary>
-    public static bool AreNewer(DatabaseSpec database) => DescriptorCodec.VersionOf(database) >= (byte)ClusterVersion.Third;
-
     /// <summary>Returns a database with the schemas and settings of another one, or for null with those of a new one.</summary>
     public static DatabaseSpec As(DatabaseSpec database, DatabaseSpec? other) => database with
     {

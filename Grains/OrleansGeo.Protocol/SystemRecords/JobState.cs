@@ -25,8 +25,4 @@ internal sealed record JobState(string Kind, string What, ImmutableArray<byte> D
     /// <summary>The moment as of which a backup or copy reads the rows; null for other jobs.</summary>
     [Since(2)]
     public HlcTimestamp? AsOf { get; init; }
-
-    /// <summary>Returns the state with <see cref="AsOf"/>, unless the cluster has nodes that could not read its record then.</summary>
-    public JobState WithMoment(HlcTimestamp at, ClusterVersion version) =>
-        version >= ClusterVersion.TaggedFields ? this with { AsOf = at } : this;
 }

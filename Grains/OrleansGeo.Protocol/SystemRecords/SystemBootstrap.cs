@@ -26,10 +26,10 @@ internal static class SystemBootstrap
             placed.LeasePreferences);
     }
 
-    /// <summary>Returns the records of a new cluster, by ascending key.</summary>
+    /// <summary>Returns the records of a new cluster, by ascending key. Without a version, the cluster has the minimum.</summary>
     public static ImmutableArray<KeyValuePair<Key, byte[]>> InitialRecords(
         string clusterId, ReadOnlySpan<byte> tokenSecret, IEnumerable<NodeRecord> nodes, RangeDescriptor systemRange,
-        ClusterVersion version = ClusterVersion.Initial)
+        ClusterVersion? version = null)
     {
         var records = new SortedDictionary<Key, byte[]>
         {
@@ -42,9 +42,9 @@ internal static class SystemBootstrap
             records.Add(SystemKeys.Node(node.Id), SystemRecords.Encode(node));
         }
 
-        if (version > ClusterVersion.Initial)
+        if (version is { } first)
         {
-            records.Add(SystemKeys.Version, SystemRecords.Encode(version));
+            records.Add(SystemKeys.Version, SystemRecords.Encode(first));
         }
 
         return [.. records];

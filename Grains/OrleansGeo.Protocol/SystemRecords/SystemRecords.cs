@@ -61,8 +61,12 @@ internal static class SystemRecords
     /// <summary>Encodes the version of the cluster.</summary>
     public static byte[] Encode(ClusterVersion version) => s_version.Encode(version);
 
-    /// <summary>Decodes the version of the cluster, which may be newer than this build. Null stands for a missing record.</summary>
-    public static ClusterVersion DecodeVersion(byte[]? bytes) => bytes is null ? ClusterVersion.Initial : s_version.Decode(bytes);
+    /// <summary>
+    /// Decodes the version of the cluster, which may be newer than this build. A missing or lower record counts as the minimum, because a
+    /// node reads its system data only after all nodes have a build with that minimum.
+    /// </summary>
+    public static ClusterVersion DecodeVersion(byte[]? bytes) =>
+        bytes is not null && s_version.Decode(bytes) is > ClusterVersions.Minimum and var stored ? stored : ClusterVersions.Minimum;
 
     /// <summary>Encodes the instance id of the cluster.</summary>
     public static byte[] EncodeInstanceId(ReadOnlySpan<byte> id) => s_instanceId.Encode(id.ToArray());

@@ -41,11 +41,6 @@ internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
         PlacedSince = HasPlacesOf(before.Info) ? before.PlacedSince : PlacedSince,
     };
 
-    /// <summary>Returns the table with the limits that a cluster version sets for its values.</summary>
-    public TableRecord Under(ClusterVersion cluster) => (cluster < ClusterVersion.Third) is var isOld && isOld != Info.HasOlderReaders
-        ? this with { Info = Info with { HasOlderReaders = isOld } }
-        : this;
-
     private bool HasNamesOf(TableInfo other) => other.ColumnIds.SequenceEqual(Info.ColumnIds)
         && (Info.Spec.View is null || other.SchemaVersion == Info.SchemaVersion)
         && other.Spec.Columns.Zip(Info.Spec.Columns).All(static pair => pair.First.Name == pair.Second.Name);
@@ -72,10 +67,7 @@ internal sealed record SystemView(
         ImmutableSortedDictionary<NodeId, NodeLifecycleRecord>.Empty;
 
     /// <summary>The formats that every node reads.</summary>
-    public ClusterVersion Version { get; init; } = ClusterVersion.Initial;
-
-    /// <summary>When the cluster got its <see cref="Version"/>.</summary>
-    public HlcTimestamp VersionSince { get; init; }
+    public ClusterVersion Version { get; init; } = ClusterVersions.Minimum;
 
     /// <summary>
     /// A random id that the running cluster draws once; null until then. A cluster that is installed again from the same cluster file has
@@ -223,7 +215,7 @@ internal static class SystemKeys
     /// <summary>The cluster's id.</summary>
     public static Key Cluster { get; } = new([0x10, (byte)'c']);
 
-    /// <summary>The version of the cluster; a missing record stands for <see cref="ClusterVersion.Initial"/>.</summary>
+    /// <summary>The version of the cluster; a missing record stands for <see cref="ClusterVersions.Minimum"/>.</summary>
     public static Key Version { get; } = new([0x10, (byte)'e']);
 
     /// <summary>The id of this installation of the cluster.</summary>

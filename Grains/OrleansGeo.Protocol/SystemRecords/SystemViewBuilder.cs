@@ -103,7 +103,7 @@ internal sealed class SystemViewBuilder
                 Cluster = SystemRecords.DecodeCluster(change.Value);
                 return view with { ClusterId = Cluster.ClusterId };
             case 'e' when rest.IsEmpty:
-                return ApplyVersion(view, change);
+                return view with { Version = SystemRecords.DecodeVersion(change.Value) };
             case 'u' when rest.IsEmpty && change.Value is not null:
                 return view with { InstanceId = SystemRecords.DecodeInstanceId(change.Value) };
             case 'n' when rest.Length == 8:
@@ -160,18 +160,6 @@ internal sealed class SystemViewBuilder
         _ => view,
     };
 
-    private static SystemView ApplyVersion(SystemView view, SystemChange change)
-    {
-        view = view with { Version = SystemRecords.DecodeVersion(change.Value), VersionSince = change.Version };
-        foreach (var (name, known) in view.Tables)
-        {
-            var table = known.Under(view.Version);
-            view = view with { Tables = view.Tables.SetItem(name, table), TablesByPartition = With(view.TablesByPartition, table) };
-        }
-
-        return view;
-    }
-
     private SystemView ApplyTable(SystemView view, string name, SystemChange change)
     {
         var separator = name.IndexOf('\0');
@@ -183,7 +171,7 @@ internal sealed class SystemViewBuilder
         var key = (name[..separator], name[(separator + 1)..]);
         var before = view.Tables.GetValueOrDefault(key);
         var byPartition = Without(view.TablesByPartition, before);
-        var table = change.Value is null ? null : SystemRecords.DecodeTable(change.Value, change.Version).After(before).Under(view.Version);
+        var table = change.Value is null ? null : SystemRecords.DecodeTable(change.Value, change.Version).After(before);
         view = view with
         {
             Dependencies = view.Dependencies.Replace(before?.Info, table?.Info),

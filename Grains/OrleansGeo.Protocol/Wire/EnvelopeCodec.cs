@@ -98,7 +98,7 @@ internal sealed class EnvelopeCodec
 
     private static byte VersionOf(Envelope envelope)
     {
-        if (envelope.Version > ClusterVersion.Initial)
+        if (envelope.Version > ClusterVersions.Unstated)
         {
             return FormatVersion;
         }

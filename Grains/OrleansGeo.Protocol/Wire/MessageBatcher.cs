@@ -41,8 +41,8 @@ internal sealed class MessageBatcher(NodeId self, Incarnation incarnation, ITran
         transport.Send(new() { From = self, To = message.To, Lane = Lane.Liveness, Liveness = [message] });
 
     /// <summary>Sends a message at once, in an envelope of its own. A peer that cannot read it then loses nothing else.</summary>
-    public void SendAlone(NodeId to, NodeMessage message, Lane lane = Lane.Liveness) =>
-        transport.Send(new() { From = self, To = to, Lane = lane, Messages = [message] });
+    public void SendAlone(NodeId to, NodeMessage message, Lane lane = Lane.Liveness, ClusterVersion version = ClusterVersions.Unstated) =>
+        transport.Send(new() { From = self, To = to, Lane = lane, Version = version, Messages = [message] });
 
     /// <summary>Sends the collected messages, with the fields of a cluster version.</summary>
     public void Flush(ClusterVersion version)

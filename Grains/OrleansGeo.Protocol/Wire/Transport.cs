@@ -57,7 +57,10 @@ internal sealed class Envelope
     public long Sequence { get; init; }
 
     /// <summary>The cluster version that the sender knows. Newer fields of the messages are not sent.</summary>
-    internal ClusterVersion Version { get; init; } = ClusterVersion.Initial;
+    internal ClusterVersion Version { get; init; } = ClusterVersions.Unstated;
+
+    /// <summary>True for the messages of replicas and gateways, which always state the cluster version of their sender.</summary>
+    internal bool IsOfRanges => FromIncarnation != default;
 
     /// <summary>Consensus messages of any number of ranges.</summary>
     public IReadOnlyList<Message> Consensus { get; init; } = [];

@@ -20,9 +20,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, bool isDivisible, FoundValue? missing = null,
         int extraBytesEach = 0, long bytes = 0)
     {
-        var bytesMax = isDivisible && view.Version >= ClusterVersion.TaggedFields && !PlantedBug.Is(BugReadsAll)
-            ? data.Rows.Limits.StoredBytes
-            : long.MaxValue;
+        var bytesMax = isDivisible && !PlantedBug.Is(BugReadsAll) ? data.Rows.Limits.StoredBytes : long.MaxValue;
         var stored = new NewestRows(data, bytesMax, missing);
         var found = ImmutableArray.CreateBuilder<FoundValue>(checks.Length);
         for (var i = 0; i < checks.Length; i++)
@@ -55,7 +53,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
             if (reason is null)
             {
                 created[i] = row is null;
-                (values[i], reason) = WriteRules.Result(write, row, RowLimit.BytesMax(view.Version));
+                (values[i], reason) = WriteRules.Result(write, row, RowLimit.BytesMax);
             }
 
             if (reason is { } refused)
@@ -66,7 +64,7 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
             bytes += write.Key.Length + (values[i]?.Length ?? 0) + extraBytesEach;
             if (LogEntryLimit.IsExceeded(bytes))
             {
-                return Evaluation.Nothing with { Refusal = LogEntryLimit.Refusal(view.Version), Newest = stored.Newest };
+                return Evaluation.Nothing with { Refusal = LogEntryLimit.Refusal, Newest = stored.Newest };
             }
         }
 

@@ -51,11 +51,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     // The check of a key that has a few versions.
     private const int KeyWork = MvccReader.SeekWork + 4;
 
-    // Older gateways cannot divide a read, and none divides a read of the system data.
+    // No gateway divides a read of the system data.
     private long ReadBytesMax =>
-        view.Version >= ClusterVersion.Third && view.Descriptor.Id != SystemKeys.RangeId && !PlantedBug.Is(BugReadsAllKeys)
-            ? data.Rows.Limits.ReadBytes
-            : long.MaxValue;
+        view.Descriptor.Id != SystemKeys.RangeId && !PlantedBug.Is(BugReadsAllKeys) ? data.Rows.Limits.ReadBytes : long.MaxValue;
 
     /// <summary>Evaluates a strong read of one key without a latch, below the undecided write of that key if there is one.</summary>
     public NextStep EvaluateOne(in Caller caller, RangeOperation.Get get, HlcTimestamp? undecided)
@@ -281,11 +279,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                 : view.ReadChanges(scan, at);
         }
 
-        // Gateways of cluster version 1 read each page of the system data at another timestamp, so it must not end early.
-        var isWhole = view.Version < ClusterVersion.TaggedFields && view.Descriptor.Id == SystemKeys.RangeId;
         var rows = Plan(scan, at, batchesAt);
         var isCostly = scan.Fragment is { IsCostly: true };
-        view.NoteScanned(isCostly ? span : Begin(rows, isWhole ? int.MaxValue : data.Rows.Limits.FirstWork).Read);
+        view.NoteScanned(isCostly ? span : Begin(rows, data.Rows.Limits.FirstWork).Read);
         Record(record, rows.IsDone ? rows.Read : span, at);
         if (!rows.IsDone)
         {
@@ -313,17 +309,13 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         new(scan.Span.Intersect(view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
         {
             Deleted = data.Rows.Deleted.Spans,
-            Selector = scan.Fragment is { } work ? new FragmentSelector(Allowed(work), at, new(scan.RowsMax, scan.BytesMax)) : null,
+            Selector = scan.Fragment is { } work ? new FragmentSelector(work, at, new(scan.RowsMax, scan.BytesMax)) : null,
             Within = scan.Fragment?.Within ?? [],
             Batches = scan.Fragment is null ? ColumnBatches.None : data.Rows.Columns.At(HlcTimestamp.Earlier(at, batchesAt ?? at)),
 
             // Deletions up to the threshold may have been collected.
             UnchangedSince = data.Threshold,
         };
-
-    // An answer that is encoded for an older cluster version would lose its batches.
-    private ScanFragment Allowed(ScanFragment fragment) =>
-        fragment.InBatches && view.Version < ClusterVersion.Third ? fragment with { InBatches = false } : fragment;
 
     // If a row that the scan answers, or would answer, has a later version, the whole scan moves up to the highest allowed timestamp.
     // This trial must not add deleted spans: the scan that answers would skip them, and get further than was checked.

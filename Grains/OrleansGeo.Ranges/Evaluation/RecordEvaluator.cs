@@ -27,9 +27,8 @@ internal sealed class RecordEvaluator(
 
     public ProgressReports Progress { get; } = new();
 
-    // A leader of an older build would take a committed record as proof that the intents beside it are resolved.
-    private bool MayNeedParts => view.Version >= ClusterVersion.TaggedFields
-        && (data.Intents.Bytes > data.Rows.Limits.TransactionPartBytes || data.Intents.Count > ResolutionParts.PartKeys);
+    private bool MayNeedParts =>
+        data.Intents.Bytes > data.Rows.Limits.TransactionPartBytes || data.Intents.Count > ResolutionParts.PartKeys;
 
     public NextStep Evaluate(PendingDecision pending) => !lease.MayServe()
         ? new NextStep.Redirect(lease.NotLeaseholder())
@@ -83,8 +82,7 @@ internal sealed class RecordEvaluator(
 
     /// <summary>True if the intents of a decided transaction are left to <see cref="RangeOperation.ResolveIntents"/>.</summary>
     public bool IsResolvedInSteps(TransactionRecord record) => !record.Spans.IsEmpty
-        || (record.Status == TransactionStatus.Aborted && view.Version >= ClusterVersion.TaggedFields
-            && data.Intents.Of(record.Tag.Id).Count > data.Rows.Limits.ListedKeysMax);
+        || (record.Status == TransactionStatus.Aborted && data.Intents.Of(record.Tag.Id).Count > data.Rows.Limits.ListedKeysMax);
 
     private NextStep EvaluateProgress(TransactionTag tag, bool isReport)
     {

@@ -83,7 +83,7 @@ internal sealed class RunEvaluation
         }
 
         if (existing is null || write.Kind == WriteKind.Insert
-            || WriteRules.Result(write, existing, RowLimit.BytesMax(ClusterVersion.Fourth)).Value is not { } changed)
+            || WriteRules.Result(write, existing, RowLimit.BytesMax).Value is not { } changed)
         {
             return null;
         }

@@ -20,13 +20,6 @@ internal sealed class DiskScrubber(Node node)
 
     private void BeginRound()
     {
-        // A node that stops at damage can be replaced only when all nodes are upgraded.
-        if (node.System.Version < ClusterVersion.TaggedFields)
-        {
-            Start();
-            return;
-        }
-
         StoragePart[] parts = [.. node.Storage.ListParts()];
         node.Prng.Shuffle<StoragePart>(parts);
         _ = StepAsync(new(parts), parts.Sum(static part => part.Bytes), node.Clock.Mono().AddMicros(PeriodMicros));

@@ -188,12 +188,8 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
                     Ask(ask);
                     break;
                 case SnapshotReceiverEffect.Cancel cancel:
-                    if (node.System.Version >= ClusterVersion.TaggedFields)
-                    {
-                        node.Messages.SendAlone(
-                            cancel.Source, new SnapshotCancel { Range = replica.Id, Snapshot = cancel.Snapshot }, Lane.Normal);
-                    }
-
+                    node.Messages.SendAlone(
+                        cancel.Source, new SnapshotCancel { Range = replica.Id, Snapshot = cancel.Snapshot }, Lane.Normal);
                     break;
                 case SnapshotReceiverEffect.Discard:
                     Discard();

@@ -166,10 +166,9 @@ internal sealed class StagedSnapshot
         WriteBeside(() => stretch.Writer.Add(pairs), bytes);
     }
 
-    // An older build cannot read a write-ahead log that names a run.
     private bool MustGoToDisk(Stretch stretch, long bytes) =>
         stretch.Space is MvccKey.Prefix or RequestRecordKey.Prefix && MemoryBytes + bytes > _node.Options.SnapshotMemoryBytes
-        && _node.System.Version >= ClusterVersion.TaggedFields && !PlantedBug.Is(BugStaysInMemory);
+        && !PlantedBug.Is(BugStaysInMemory);
 
     private void WriteBeside(Action write, long bytes)
     {

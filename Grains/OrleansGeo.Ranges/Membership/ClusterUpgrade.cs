@@ -81,8 +81,10 @@ internal sealed class ClusterUpgrade(Node node)
         }
     }
 
-    private void Report(NodeId to, bool isQuery) =>
-        node.Messages.SendAlone(to, new VersionReport { Newest = ClusterVersions.Newest, IsQuery = isQuery });
+    // The envelope states the cluster version only if this node knows it. That tells a node with old data that the migration is over.
+    private void Report(NodeId to, bool isQuery) => node.Messages.SendAlone(
+        to, new VersionReport { Newest = ClusterVersions.Newest, IsQuery = isQuery },
+        version: node.IsWaiting || node.System.IsEmpty ? ClusterVersions.Unstated : node.Version.Current);
 
     private bool SeemsOlder(NodeId peer) => !ReadsNewest(peer) && !_upgradedBefore.Contains(peer);
 

@@ -10,6 +10,10 @@ namespace OrleansGeo.Ranges;
 /// nodes are down. Older builds recorded no disks; a node that has ever given support to the seed refuses it, too.
 /// </para>
 /// <para>
+/// Seeds admit each other only if they have the same build. The request states the newest version of its sender: an older build cannot
+/// read it, and a newer build ignores it.
+/// </para>
+/// <para>
 /// A seed that is refused records this and stops. At its next start, its disk joins as a new node.
 /// </para>
 /// <para>
@@ -123,7 +127,8 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     {
         foreach (var seed in seeds)
         {
-            Send(seed, SeedAdmissionKind.Request, _disk!.Value);
+            var request = new SeedAdmissionMessage { Kind = SeedAdmissionKind.Request, Disk = _disk!.Value };
+            node.Messages.SendAlone(seed, request, version: ClusterVersions.Newest);
         }
 
         if (!node.Clock.IsWallClockMeasured)

@@ -32,4 +32,14 @@ internal interface INodeEvents
     void SeedsAwaited(Node node, IReadOnlyList<string> seeds)
     {
     }
+
+    /// <summary>A node with data of an old format waits until these members run the new build. Reported twice a minute.</summary>
+    void UpgradesAwaited(Node node, IReadOnlyList<string> members)
+    {
+    }
+
+    /// <summary>The node ignores a peer whose build is too old to work with it. Reported once a minute for each peer.</summary>
+    void OlderBuildIgnored(Node node, NodeId peer)
+    {
+    }
 }

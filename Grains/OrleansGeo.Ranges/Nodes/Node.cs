@@ -61,6 +61,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Version = new(this);
         ClockMeasurement = new(this);
         Admission = new(this, BeginWork);
+        Migration = new(this, OpenReplicas);
         Health = new(this);
         Reporter = new(this);
         Events = parts.Events;
@@ -209,6 +210,11 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     internal SeedAdmission Admission { get; }
 
+    internal DataMigration Migration { get; }
+
+    /// <summary>True while the node takes part in nothing, because it waits for other nodes after its start.</summary>
+    internal bool IsWaiting => Migration.IsPending || Admission.IsPending;
+
     internal ReplicaHealth Health { get; }
 
     internal NodeReporter Reporter { get; }
@@ -247,12 +253,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         var identity = NodeStore.ReadIdentity(parts.Storage, options.Name);
         var incarnation = await NodeStore.RaiseIncarnationAsync(parts.Storage);
         var node = new Node(options, identity, incarnation, NodeStore.ReadLimit(parts.Storage), parts);
-        node.Creation.Load();
-
-        // The entries that the node has missed arrive before its first housekeeping.
-        node.Space.Measure();
-        node.Admission.Start();
-        node.ScheduleTurn();
+        node.Migration.Start();
         node.Metrics?.Show(node);
         return node;
     }
@@ -456,6 +457,16 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     private static string Describe(Configuration? members) => members is null
         ? "empty"
         : $"[{string.Join(',', members.Voters)}|{string.Join(',', members.OutgoingVoters)}|{string.Join(',', members.NonVoters)}]";
+
+    private void OpenReplicas()
+    {
+        Creation.Load();
+
+        // The entries that the node has missed arrive before its first housekeeping.
+        Space.Measure();
+        Admission.Start();
+        ScheduleTurn();
+    }
 
     private void BeginWork()
     {

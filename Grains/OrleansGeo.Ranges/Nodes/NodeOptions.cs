@@ -12,6 +12,9 @@ public sealed record NodeOptions
     /// <summary>Zone label.</summary>
     public required string Zone { get; init; }
 
+    /// <summary>The names of members that are permanently lost. The migration of old data does not wait for them.</summary>
+    internal ImmutableArray<string> MigrateWithout { get; init; } = [];
+
     /// <summary>How long support lasts (D).</summary>
     public long SupportMicros { get; init; } = 1_500_000;
 

@@ -88,7 +88,7 @@ internal sealed class LeaseRebalancer(Node node)
         var others = node.Peers.ToDictionary(
             static peer => peer, peer => Math.Max(0, node.Load.Of(peer) - node.Load.EntryMicros) / MicrosAsLease);
         wanted.AddRange(LeaseBalance.Moves(node.Id, ranges, others));
-        var (leases, moves) = balance.Plan(node.Load.IsComparable ? led : [], wanted);
+        var (leases, moves) = balance.Plan(led, wanted);
         foreach (var (range, move) in PlantedBug.Is(BugKeepsReplicas) ? [] : moves)
         {
             Moves[range] = move;

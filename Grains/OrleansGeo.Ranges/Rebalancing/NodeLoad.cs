@@ -24,9 +24,6 @@ internal sealed class NodeLoad(Node node)
     /// <summary>The cost of the log entries that the node applies.</summary>
     public double EntryMicros { get; private set; }
 
-    /// <summary>False while a node may be of an earlier build, whose load has only its requests.</summary>
-    public bool IsComparable => node.System.Version >= ClusterVersion.Third;
-
     /// <summary>A node with less load keeps its ranges, however idle the others are.</summary>
     public double MoveMin => SplitLimit / 4;
 
@@ -60,7 +57,7 @@ internal sealed class NodeLoad(Node node)
             // Calls that the gateway executes on the idle node count twice, which only makes a node busy a little earlier.
             (_measured, _measuredAt) = ((_micros, node.Counters.Applied, node.BusyTime + node.GatewayBusyTime), now);
             _isBusy = (_measured.Busy - before.Busy).TotalSeconds / seconds > BusyShare;
-            EntryMicros = IsComparable ? (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds : 0;
+            EntryMicros = (_measured.Applied - before.Applied) * RangeCosts.EntryMicros / seconds;
             node.Liveness.ReadsPerSecond = (long)((((_micros - before.Micros) / seconds) + EntryMicros) / RangeCosts.ReadMicros);
             foreach (var other in node.System.Nodes.Keys)
             {

@@ -65,7 +65,7 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
     /// <summary>True if the request must wait until the log says that this node has dropped locks. It then starts again.</summary>
     public bool MustLogDrops(Caller caller, RangeOperation.LockRows request)
     {
-        if (_loggedDrops == Locks.Drops || node.Version.Current < ClusterVersion.Third || PlantedBug.Is(BugDropsSilently))
+        if (_loggedDrops == Locks.Drops || PlantedBug.Is(BugDropsSilently))
         {
             return false;
         }
@@ -104,12 +104,8 @@ internal sealed class RangeLocks(Node node, RangeReplica replica)
         return true;
     }
 
-    /// <summary>Grants keys that their owner has just locked. Returns null while some nodes cannot check a grant.</summary>
-    public LockGrant? Grant(RangeOperation.LockRows request)
-    {
-        var grant = Locks.Grants.Grant(request, _history, replica.Id, replica.Applied);
-        return node.Version.Current >= ClusterVersion.Third ? grant : null;
-    }
+    /// <summary>Grants keys that their owner has just locked.</summary>
+    public LockGrant Grant(RangeOperation.LockRows request) => Locks.Grants.Grant(request, _history, replica.Id, replica.Applied);
 
     /// <summary>Sends the locks of the range to the node that is about to get its lease.</summary>
     public void HandOver(NodeId heir) =>

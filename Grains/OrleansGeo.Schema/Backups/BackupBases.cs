@@ -26,7 +26,7 @@ internal sealed class BackupBases(GatewayServices core, BackupCatalog catalog)
     {
         // A chain without instances may begin in another installation, so it ends once new backups have them. A recovery from a lost
         // quorum can lose rows without leaving deletions, so the changes since an earlier backup are not known.
-        if (based.Backup.Instance != BackupHeader.InstanceOf(core.View)
+        if (based.Backup.Instance != core.View.InstanceId
             || based.Tables.Sum(static table => table.Parts.Length) + parts.Length > BackupPlanner.PartsMax
             || core.View.QuorumRecoveries.Values.Any(recovery => recovery.At >= based.Backup.At))
         {

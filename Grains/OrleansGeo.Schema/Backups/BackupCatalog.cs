@@ -114,7 +114,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
     /// </summary>
     public async Task<GeoError?> CheckFilesAsync(RequestState? scope, BackupRef based, IEnumerable<BackupPart> parts)
     {
-        var locations = core.View.Version < ClusterVersion.TaggedFields ? [] : parts.GroupBy(part => part.Location ?? based.Location);
+        var locations = parts.GroupBy(part => part.Location ?? based.Location);
         var results = await Task.WhenAll(
             locations.Select(some => tasks.SendAsync(new BackupTask.CheckParts([.. some]) { Location = some.Key }, scope: scope)));
 

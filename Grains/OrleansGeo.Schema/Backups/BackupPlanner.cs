@@ -36,8 +36,8 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables)), identity => byIdentity[identity].FirstOrDefault());
         long[] objects = [.. tables.Where(static one => one.Spec.Kind != RecordKind.Table).Select(static one => one.Id)];
         var header = new BackupHeader(
-            BackupHeader.FormatOf(core.View, schema.Database.Spec, tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId,
-            source.Database, schema.At, [], [], schedule, Instance: BackupHeader.InstanceOf(core.View));
+            BackupHeader.FormatOf(tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId,
+            source.Database, schema.At, [], [], schedule, Instance: core.View.InstanceId);
         ImmutableArray<ExportedPart> parts =
             [.. tables.Where(static one => one.Spec.Kind == RecordKind.Table).SelectMany(one => PartsOf(one, database.Spec, spec, header))];
         if (CheckParts(parts, source) is { } refused)
@@ -63,7 +63,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             + (header.Needs.IsEmpty || spec.Base is null ? "" : $", based on {spec.Base}");
         var state = new BackupState(location, header, parts, Objects: objects.Length == 0 ? null : objects);
         JobState job = new(BackupJob.Name, what, BackupJson.Encode(state)) { Ranges = parts.Length };
-        return (job.WithMoment(schema.At, core.View.Version), null);
+        return (job with { AsOf = schema.At }, null);
     }
 
     private static GeoError? CheckRegions(BackupSource source, DatabaseSpec database) =>

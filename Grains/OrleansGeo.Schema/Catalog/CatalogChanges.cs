@@ -19,7 +19,6 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         // A node that has just joined may not know the others yet.
         var late = spec.Regions.IsDefault || Regions().IsSupersetOf(spec.Regions) ? null : await core.RefreshSystemAsync(scope);
         var refusal = late ?? CatalogRules.Check(spec, Regions()) ?? PlacementRules.CheckWitness(null, spec)
-            ?? await DefinitionErrors.CheckDatabaseVersionAsync(core, scope, spec)
             ?? (await _planner.PlaceNewAsync(scope, RangeNeeds.Of(spec, spec.PrimaryRegion, spec.Survive), "survive")).Error;
         if (refusal is { } invalid)
         {
@@ -133,13 +132,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.KeptWithFormerNames(table);
             if (scope.Options.RemovedForeignKeys is [_, ..] keys)
             {
-                var (isUpgraded, late) = await DatabaseDrops.IsUpgradedAsync(core, scope);
-                if (late is not null)
-                {
-                    return (null, late);
-                }
-
-                dropped = dropped with { RemovedForeignKeys = isUpgraded ? [.. keys] : [] };
+                dropped = dropped with { RemovedForeignKeys = [.. keys] };
             }
 
             return (new(
@@ -213,7 +206,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         }
 
         var owner = SystemRecords.DecodeDatabase(bytes, found[1].Version).Spec;
-        if ((CatalogRules.Check(spec, owner, out var normal) ?? await KeepVersionsRules.CheckAsync(core, scope, spec.KeepVersions)
+        if ((CatalogRules.Check(spec, owner, out var normal) ?? KeepVersionsRules.Check(spec.KeepVersions)
             ?? await DefinitionErrors.CheckVersionAsync(core, scope, normal)) is { } invalid)
         {
             return (null, invalid);

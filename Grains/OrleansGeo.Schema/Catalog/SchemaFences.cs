@@ -87,7 +87,7 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Returns null when no open transaction uses a version below the minimum, or the error at the end of some time.</summary>
     public async Task<GeoError?> AwaitUnusedAsync(RequestState scope, TableInfo table, TimeSpan time)
     {
-        if (AreRaised(table) || core.View.Version < ClusterVersion.Third || PlantedBug.Is(BugSparesNone))
+        if (AreRaised(table) || PlantedBug.Is(BugSparesNone))
         {
             return null;
         }

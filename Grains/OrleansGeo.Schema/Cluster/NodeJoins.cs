@@ -100,9 +100,7 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
             .Where(name => NodeNames.HaveSameSilo(name, join.Name)).Select(NodeNames.GenerationOf).DefaultIfEmpty().Max();
         var highest = found[0].Value is { } last ? (int)SystemRecords.DecodeNextId(last) : nodes.Max(static node => node.Id.Value);
         var record = new NodeRecord(new(highest + 1), NodeNames.Of(join.Name, generation), join.Region, join.Zone, join.HttpAddress);
-        return generation > 1 && CheckBuilds(join) is { } older
-            ? new(older)
-            : new(null, Plan(record, join.Token, found[0], found[2]), new(record.Id, cluster.TokenSecret, nodes.Add(record)));
+        return new(null, Plan(record, join.Token, found[0], found[2]), new(record.Id, cluster.TokenSecret, nodes.Add(record)));
     }
 
     // A second silo that was given the same name by mistake must not take the place of a node.
@@ -144,21 +142,6 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
         }
 
         return null;
-    }
-
-    // Builds of the first version look for a silo with the whole name of a node. Nodes that are down do not count: the lost node is one.
-    private GeoError? CheckBuilds(JoinRequest join)
-    {
-        if (join.Newest == ClusterVersion.Initial)
-        {
-            return Error("build-too-old", $"the name {join.Name} was used before; use a newer build, or another name", "name");
-        }
-
-        ImmutableArray<string> older = [.. core.Host.OlderNodes().Where(
-            name => core.View.Nodes.Values.Any(node => node.Name == name && core.Host.IsLive(node.Id)))];
-        return older.IsEmpty
-            ? null
-            : ClusterVersions.Refusal($"{join.Name} replaces a node", older, "name") with { Kind = GeoErrorKind.Conflict };
     }
 
     private static CatalogPlan Plan(NodeRecord node, ImmutableArray<byte> token, FoundValue lastNode, FoundValue version)

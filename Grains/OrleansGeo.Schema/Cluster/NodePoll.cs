@@ -26,13 +26,13 @@ internal sealed class NodePoll(GatewayServices core, RequestState scope)
     /// <summary>Asks all nodes at once, also this one.</summary>
     /// <param name="question">A request that a node answers alone.</param>
     /// <param name="since">The cluster version of the first build that knows the request.</param>
-    public Task<NodeAnswer<T>[]> AskAllAsync<T>(StoreRequest<T> question, ClusterVersion since)
+    public Task<NodeAnswer<T>[]> AskAllAsync<T>(StoreRequest<T> question, ClusterVersion since = ClusterVersions.Minimum)
         where T : class =>
         scope.InParallelAsync([.. core.View.Nodes.Values], (part, node) => AskAsync(part, node, question, since));
 
     /// <summary>Asks one node, which may be this one.</summary>
     /// <inheritdoc cref="AskAllAsync" path="/param"/>
-    public Task<NodeAnswer<T>> AskAsync<T>(NodeRecord node, StoreRequest<T> question, ClusterVersion since)
+    public Task<NodeAnswer<T>> AskAsync<T>(NodeRecord node, StoreRequest<T> question, ClusterVersion since = ClusterVersions.Minimum)
         where T : class => AskAsync(scope, node, question, since);
 
     private async Task<NodeAnswer<T>> AskAsync<T>(RequestState part, NodeRecord node, StoreRequest<T> question, ClusterVersion since)
@@ -61,8 +61,7 @@ internal sealed class NodePoll(GatewayServices core, RequestState scope)
             return ReportGap.Silent;
         }
 
-        var version = core.View.Version;
-        if (version < ClusterVersion.TaggedFields || (version < since && core.Host.OlderNodes().Contains(node.Name)))
+        if (core.View.Version < since && core.Host.OlderNodes().Contains(node.Name))
         {
             return ReportGap.UpgradeNeeded;
         }

@@ -19,7 +19,7 @@ internal sealed class NodeReportQueries(
     public async Task<Listing<ReportedNode>> ListAsync(RequestState scope, bool withSlowRequests)
     {
         var nodes = cluster.Nodes().Items;
-        var answers = await new NodePoll(core, scope).AskAllAsync(new GetNodeReport(withSlowRequests), ClusterVersion.TaggedFields);
+        var answers = await new NodePoll(core, scope).AskAllAsync(new GetNodeReport(withSlowRequests));
         return new([.. nodes.Zip(answers, static (node, answer) => new ReportedNode(node, answer.Value, answer.Gap))]);
     }
 
@@ -38,12 +38,6 @@ internal sealed class NodeReportQueries(
         if (core.View.Nodes.Values.FirstOrDefault(node => node.Name == name) is not { } other)
         {
             return scope.Fail<NodeDiagnostics>(NodeLifecycleChanges.NotFound(name, core.View.NewestNodeOf(name)));
-        }
-
-        var need = $"{core.Host.Self.Name} must ask {name}";
-        if (await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, need, "node") is { } tooOld)
-        {
-            return scope.Fail<NodeDiagnostics>(tooOld);
         }
 
         IGeoStore peer = new PeerStore(core, scope, other.Id);

@@ -256,7 +256,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         var changed = table;
         var unusable = alteration is not TableAlteration.Rename { Name: var name } ? null
             : CatalogRules.CheckTableName(name) ?? TableNames.CheckFree(View, new(database.Name, name), table.Id);
-        return unusable ?? TableEdits.TryAlter(alteration, View.Version, ref changed) ?? Write(table, changed);
+        return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, changed);
     }
 
     private GeoError? ChangeSequence(TableInfo sequence, SequenceChange change)

@@ -78,13 +78,7 @@ internal sealed class RowDeletionJob(
             return (null, refused);
         }
 
-        // Any node may execute the steps.
         var info = table!.Info;
-        if (rows.Where.Any(one => RowFilter.IsMisreadByOlderBuilds(RowLayout.Of(info), one))
-            && await core.RequireVersionAsync(scope, ClusterVersion.Third, RowFilter.DeclaredNeed, "where") is { } tooOld)
-        {
-            return (null, tooOld);
-        }
 
         // Callers that may not read rows can see the description, so it has no values.
         var what = rows.AllRows ? $"delete all rows of {name.Table}"

@@ -8,8 +8,7 @@ internal sealed class OperationObstacles(GatewayServices core, CatalogCommit com
     /// <summary>Records the error of the last step, or with null that it had none. If the write fails, the next step repeats it.</summary>
     public async Task RecordAsync(string id, string? obstacle)
     {
-        if (core.View.Version < ClusterVersion.TaggedFields
-            || core.View.Operations.GetValueOrDefault(id) is not { HasEnded: false } operation || operation.Obstacle == obstacle)
+        if (core.View.Operations.GetValueOrDefault(id) is not { HasEnded: false } operation || operation.Obstacle == obstacle)
         {
             return;
         }

@@ -21,7 +21,7 @@ internal sealed class BackgroundVerification(GatewayServices core, KnownDifferen
 
     public Task StartStep()
     {
-        if (PeriodMicros == 0 || core.View.Version < ClusterVersion.TaggedFields)
+        if (PeriodMicros == 0)
         {
             return Task.CompletedTask;
         }

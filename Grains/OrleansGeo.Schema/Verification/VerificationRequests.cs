@@ -23,11 +23,6 @@ internal sealed class VerificationRequests(GatewayServices core, CatalogReader c
 
     public async Task<GeoResult<ReplicaVerification>> RunAsync(RequestState scope, VerifyReplicas request)
     {
-        if (await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "replicas must compute digests", null) is { } tooOld)
-        {
-            return scope.Fail<ReplicaVerification>(tooOld);
-        }
-
         if (Decode(request.Resume) is not { } from)
         {
             return scope.Fail<ReplicaVerification>(new(

@@ -82,7 +82,7 @@ internal static class FromBinder
             Schema = syntax.Alias is null ? table.Schema : null,
             Table = table.LocalName,
             IsStored = true,
-            Version = table.HasRowVersions ? version.Reference : null,
+            Version = version.Reference,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
         };
         scope.Statement.NewView?.NoteTable(syntax, table, relation, scope);

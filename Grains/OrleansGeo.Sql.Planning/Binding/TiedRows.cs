@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql.Planning.Binding;
 internal static class TiedRows
 {
     private static readonly ScalarFunction s_lastRank = new(
-        "last_rank", [SqlType.BigInt, SqlType.BigInt], SqlType.BigInt, FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird,
+        "last_rank", [SqlType.BigInt, SqlType.BigInt], SqlType.BigInt, FunctionTraits.AcceptsNulls,
         static _ => LastRank);
 
     public static PlanNode Limit(PlanNode plan, ImmutableArray<SortKey> order, RowLimit limit, List<Expression> values, Scope scope)

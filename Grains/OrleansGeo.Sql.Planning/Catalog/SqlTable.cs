@@ -120,9 +120,6 @@ internal sealed record SqlTable(
     /// <summary>The names of the tables that have a foreign key to this one.</summary>
     public ImmutableArray<string> ReferencedBy { get; init; } = [];
 
-    /// <summary>False to compute <c>xmin</c> from the values of a row, instead of reading <see cref="RowVersion"/>.</summary>
-    public bool HasRowVersions { get; init; }
-
     /// <summary>A position that a read can ask for besides the columns. Its value is the <c>xmin</c> of the row.</summary>
     public int RowVersion => Columns.Length;
 

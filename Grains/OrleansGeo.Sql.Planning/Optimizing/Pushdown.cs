@@ -107,6 +107,9 @@ internal sealed class Pushdown
 
     private static PlanNode Unprojected(PlanNode node) => node is ProjectNode project ? project.Input : node;
 
+    private static bool IsSentToReplicas(SqlType type) =>
+        (type.Element ?? type) is { IsNetwork: false, Kind: not (TypeKind.Citext or TypeKind.Money) };
+
     // A fragment has no collations. That of "C" has the same order as none, but changes some functions.
     private static bool NeedsCollation(Expression node) =>
         node.Type.Collation?.Order is not null || (node is Call call && call.Arguments.Any(static one => one.Type.Collation is not null));
@@ -150,7 +153,7 @@ internal sealed class Pushdown
     private Dependence Classify(Expression node, int depth)
     {
         if (--_nodesLeft < 0 || depth > ExpressionCodec.DepthMax || node is Subquery || node.OwnVolatility == Volatility.Volatile
-            || node.Type.HasRecords || node.Type.IsSinceThird || NeedsCollation(node))
+            || node.Type.HasRecords || !IsSentToReplicas(node.Type) || NeedsCollation(node))
         {
             return Dependence.Query;
         }

@@ -90,7 +90,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
         var user = request.Scope.Options.SignedIn ?? request.Connection?.User;
         var context = ContextOf(NowOf(request.Connection, origin.At), origin.Region, SessionTimes.Of(request.Connection), user: user);
-        var version = origin.MayDraft || core.View.Version < ClusterVersion.Third ? core.View.Version : ClusterVersion.TaggedFields;
+        var version = core.View.Version;
         var plan = await sql.Planning.RunAsync(
             request.Scope, () => DefinitionPlanner.Plan(statement, origin.Database, origin.View, context, version, request.Connection));
         if (request.IdempotencyKey is null && HeldTableOf(plan) is { } held)

@@ -121,7 +121,6 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         {
             Tag = table,
             IsSequence = SequenceObjects.Is(table.Spec),
-            HasRowVersions = view.Version >= ClusterVersion.Third,
             PrimaryKeyName = KeyNameOf(table),
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
             ConflictKeys = [.. ConflictKeysOf(layout)],

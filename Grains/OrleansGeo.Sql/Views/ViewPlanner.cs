@@ -22,9 +22,6 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
     {
         switch (statement)
         {
-            case CreateViewStatement when catalog.Version < ClusterVersion.Third:
-                throw new SqlException(
-                    SqlStates.WrongObjectState, "views need the cluster version 3; upgrade all nodes first", plan.Offset);
             case CreateViewStatement create:
                 Create(create, new(create, catalog, context));
                 break;

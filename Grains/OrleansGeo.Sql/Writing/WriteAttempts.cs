@@ -174,7 +174,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         catch (Exception failure) when (run.Request.ErrorOf(failure) is { Code: SqlErrors.Code } error)
         {
             // An open transaction may be about to delete the child. Only an attempt with locks waits for it.
-            _needsLocks = !takesLocks && SqlErrors.State(error) == SqlStates.ForeignKeyViolation && ParentLocks.AreTaken(run.Core)
+            _needsLocks = !takesLocks && SqlErrors.State(error) == SqlStates.ForeignKeyViolation && ParentLocks.AreTaken
                 && run.Prepared.Plan.Queries.Any(static query => query.Command != "INSERT");
             return _needsLocks ? null : await FailAsync(transaction, error);
         }

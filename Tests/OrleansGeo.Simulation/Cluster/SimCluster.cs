@@ -346,6 +346,15 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
 
     void INodeEvents.ClockIgnored(Node node, TimeSpan ahead) => ClocksIgnored.Add((node.Id, ahead));
 
+    /// <summary>The members that each node with old data has last named as those that it waits for.</summary>
+    public Dictionary<NodeId, string> AwaitedUpgrades { get; } = [];
+
+    void INodeEvents.UpgradesAwaited(Node node, IReadOnlyList<string> members) => AwaitedUpgrades[node.Id] = string.Join(' ', members);
+
+    public List<(NodeId Node, NodeId Peer)> IgnoredBuilds { get; } = [];
+
+    void INodeEvents.OlderBuildIgnored(Node node, NodeId peer) => IgnoredBuilds.Add((node.Id, peer));
+
     /// <summary>Which nodes reported that they ignore their own wall clock, and how far it was ahead.</summary>
     public List<(NodeId Node, TimeSpan Ahead)> ClocksIgnored { get; } = [];
 

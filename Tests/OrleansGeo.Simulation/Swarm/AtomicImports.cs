@@ -33,7 +33,7 @@ internal sealed class AtomicImports : BatchFeature
 
     private async Task ImportAsync()
     {
-        if (ConnectForThirdVersion(Database) is not { } connection)
+        if (ConnectToAnyNode(Database) is not { } connection)
         {
             return;
         }

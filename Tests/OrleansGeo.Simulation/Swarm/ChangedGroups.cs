@@ -60,7 +60,7 @@ internal sealed class ChangedGroups : SwarmFeature
 
     private async Task ChangeAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
         {
             return;
         }
@@ -92,11 +92,6 @@ internal sealed class ChangedGroups : SwarmFeature
     // Each key is used a few times, so that both clauses are chosen.
     private async Task CountAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third)
-        {
-            return;
-        }
-
         var merge = $"MERGE INTO t USING (SELECT {100 + (_counted.Possible++ / 3)} AS k) s ON id = k "
             + "WHEN MATCHED THEN UPDATE SET n = n + 1 WHEN NOT MATCHED THEN INSERT VALUES (k, k, 2, 1)";
         var answer = await AskSqlAsync(Database, new(merge, []), NewKey());

@@ -66,7 +66,7 @@ internal sealed class CrossedWaits : SwarmFeature
 
     private SimSqlConnection? Connect()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
         {
             return null;
         }

@@ -67,14 +67,13 @@ internal sealed class LargeRows : BulkFeature
     {
         const int Limit = GeoLimits.LargeRowBytesMax;
         var (key, bytes) = (Pick(s_keys), Pick([GeoLimits.RowBytesMax + 1, GeoLimits.RowBytesMax + 50_000, Limit - 1_000, Limit + 1]));
-        var (value, mayBeEarly) = (new string(letter, bytes), Cluster.View.Version < ClusterVersion.Third);
+        var value = new string(letter, bytes);
         var answer = await WriteAsync(WriteKind.Put, key, "v", value);
         Run.Note($"a row of {bytes} bytes is written: {answer.Error?.Code ?? "accepted"}");
-        var isExpected = TookEffect(answer) ? bytes <= Limit && Cluster.View.Version >= ClusterVersion.Third
-            : answer.Error!.Code == "row-too-large" && (bytes > Limit || mayBeEarly);
+        var isExpected = TookEffect(answer) ? bytes <= Limit : answer.Error!.Code == "row-too-large" && bytes > Limit;
         if (!isExpected)
         {
-            Fail($"a row of {bytes} bytes in version {Cluster.View.Version} gave {answer.Error?.ToString() ?? "no error"}");
+            Fail($"a row of {bytes} bytes gave {answer.Error?.ToString() ?? "no error"}");
         }
 
         if (TookEffect(answer))

@@ -59,11 +59,6 @@ internal sealed class LargeTruncations : BatchFeature
             return;
         }
 
-        if (Cluster.View.Version < ClusterVersion.Third)
-        {
-            return;
-        }
-
         var (before, restarts) = (TableId, _answered.Count > 0 && Prng.Chance(0.7));
         var text = restarts ? "TRUNCATE t RESTART IDENTITY" : "TRUNCATE t";
         Run.Note(text);
@@ -91,7 +86,7 @@ internal sealed class LargeTruncations : BatchFeature
 
     private async Task<bool> TruncateInTransactionAsync(string text)
     {
-        if (ConnectForThirdVersion(Database) is not { } connection)
+        if (ConnectToAnyNode(Database) is not { } connection)
         {
             return false;
         }

@@ -3,29 +3,28 @@ using OrleansGeo.Protocol;
 namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
-/// The cluster has an earlier version, as during an upgrade, and gets the newest one under load. Until then the nodes send the older
-/// messages, because the reports of their builds are lost. Every version is drawn from which a rolling upgrade is supported.
+/// The cluster has the version of the previous release, as during an upgrade, and gets the newest one under load. Until then the nodes
+/// send the older messages, because the reports of their builds are lost.
 /// </summary>
 internal sealed class LateUpgrade : SwarmFeature
 {
+    private const string Upgrades = "upgrades under load";
+
     private bool _isUpgraded;
 
     public override double Chance => 0.6;
 
-    public override IEnumerable<string> Events =>
-        Enum.GetValues<ClusterVersion>().Where(static version => version < ClusterVersions.Newest).Select(UpgradesFrom);
+    public override IEnumerable<string> Events => [Upgrades];
 
     public override SimRunOptions Configure(SimRunOptions options)
     {
-        if (options.Features.Any(NeedsThirdVersion))
+        // The kept seeds were found with this draw, and with fewer features in some runs.
+        var hasFewFeatures = !options.Features.Any(ForbidsFewFeatures) && Prng.Chance(0.15);
+        return options with
         {
-            return options with { FirstVersion = ClusterVersion.Third };
-        }
-
-        // The first version has no SQL. Nearly every seed draws some, so those features must give way.
-        return Prng.Chance(0.15)
-            ? options with { FirstVersion = ClusterVersion.Initial, Features = [.. options.Features.Where(WorksInFirstVersion)] }
-            : options with { FirstVersion = ClusterVersion.TaggedFields };
+            FirstVersion = ClusterVersions.Minimum,
+            Features = hasFewFeatures ? [.. options.Features.Where(NeedsNoSql)] : options.Features,
+        };
     }
 
     public override void BeforeStart() => AlsoLose((_, message) => message is VersionReport && !_isUpgraded);
@@ -44,7 +43,7 @@ internal sealed class LateUpgrade : SwarmFeature
             await DelayAsync(200, 200);
         }
 
-        Run.World.Count(UpgradesFrom(Run.Options.FirstVersion), Run.IsOver ? 0 : 1);
+        Run.World.Count(Upgrades, Run.IsOver ? 0 : 1);
     }
 
     // A node that is lost holds the version back until it counts as dead, which takes longer than a run.
@@ -53,13 +52,10 @@ internal sealed class LateUpgrade : SwarmFeature
             ? "the cluster does not have the newest version"
             : null;
 
-    private static string UpgradesFrom(ClusterVersion version) => $"upgrades under load from version {(int)version}";
-
-    // These features check promises that earlier versions do not keep.
-    private static bool NeedsThirdVersion(SwarmFeature feature) =>
+    private static bool ForbidsFewFeatures(SwarmFeature feature) =>
         feature is DroppingDatabases or RestrictedValues or SuperRegions or RoomBookings or AdvisoryBookings;
 
-    private static bool WorksInFirstVersion(SwarmFeature feature) =>
+    private static bool NeedsNoSql(SwarmFeature feature) =>
         feature is TransactionClients or GlobalTables or TablesByRow or Witnesses or ChangeFeed or ShortRetention or RegionChanges
             or IndexChanges or ColumnChanges or RangeChanges or Merges or SplitsByLoad or CarriedRequests or OvertakenMessages
             or FailingReplicas or DeadNodes or JoiningNodes or LongOutages or HalvedLogs or LargeRows;

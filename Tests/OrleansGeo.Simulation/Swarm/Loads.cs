@@ -46,7 +46,7 @@ internal sealed class Loads : SwarmFeature
 
     private async Task LoadAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
         {
             return;
         }

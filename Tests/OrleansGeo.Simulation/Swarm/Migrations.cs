@@ -118,7 +118,7 @@ internal sealed class Migrations : SwarmFeature
 
     private async Task MigrateAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Connect() is not { } connection)
+        if (Connect() is not { } connection)
         {
             return;
         }

@@ -37,7 +37,7 @@ internal sealed class NamedSequences : SwarmFeature
         {
             await AlterAsync();
         }
-        else if (Cluster.View.Version >= ClusterVersion.Third)
+        else
         {
             _hasCache |= Prng.Chance(0.4);
             var text = $"CREATE SEQUENCE IF NOT EXISTS s CACHE {(_hasCache ? 4 : 1)}; "
@@ -50,7 +50,7 @@ internal sealed class NamedSequences : SwarmFeature
 
     private async Task AlterAsync()
     {
-        if (ConnectForThirdVersion(Database) is not { } connection)
+        if (ConnectToAnyNode(Database) is not { } connection)
         {
             return;
         }
@@ -79,7 +79,7 @@ internal sealed class NamedSequences : SwarmFeature
 
     private async Task TakeInTransactionAsync()
     {
-        if (!_exists || ConnectForThirdVersion(Database) is not { } connection)
+        if (!_exists || ConnectToAnyNode(Database) is not { } connection)
         {
             return;
         }

@@ -39,7 +39,7 @@ internal sealed class NewTableLoads : SwarmFeature
 
     private async Task LoadAsync()
     {
-        if (ConnectForThirdVersion(Database) is not { } connection)
+        if (ConnectToAnyNode(Database) is not { } connection)
         {
             return;
         }

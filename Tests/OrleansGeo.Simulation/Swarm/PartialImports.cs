@@ -43,7 +43,7 @@ internal sealed class PartialImports() : ImportFeature("imported batches of upse
         _needsN = Prng.Chance(0.4);
         var counter = new ColumnSpec(Counter, DatumType.Int64, Nullable: false, Default: Datum.FromInt64(0));
         var columns = table.Columns.Select(column => _needsN && column.Name == "n" ? column with { Nullable = false } : column);
-        var hasCheck = Prng.Chance(0.4) && Cluster.View.Version >= ClusterVersion.Third;
+        var hasCheck = Prng.Chance(0.4);
         return table with { Columns = [.. columns, counter], Checks = hasCheck ? [new("both", $"v <> '' OR {Counter} >= 0")] : [] };
     }
 

@@ -32,11 +32,6 @@ internal sealed class ReplacedViews : SwarmFeature
 
     private async Task ReplaceAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third)
-        {
-            return;
-        }
-
         var number = ++_attempts;
         var text = $"CREATE OR REPLACE VIEW latest AS SELECT count(*) + {number} AS number {Pick(["FROM a", "FROM b", "WHERE false"])}";
         var answer = await AskSqlAsync(Database, new(_confirmed == 0 ? $"{text}; CREATE OR REPLACE VIEW shown AS TABLE latest" : text, []));

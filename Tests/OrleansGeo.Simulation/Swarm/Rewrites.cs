@@ -67,7 +67,7 @@ internal sealed class Rewrites : SwarmFeature
 
     private async Task RewriteAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
         {
             return;
         }

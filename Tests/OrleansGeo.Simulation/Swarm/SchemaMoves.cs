@@ -56,7 +56,7 @@ internal sealed class SchemaMoves : SwarmFeature
 
     private async Task MoveAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
         {
             return;
         }

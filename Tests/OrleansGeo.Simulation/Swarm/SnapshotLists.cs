@@ -93,8 +93,7 @@ internal sealed class SnapshotLists : SwarmFeature
             transaction.IsInDoubt = reply.State == SqlStates.OutcomeUnknown;
         }
 
-        // The setting is refused until the cluster has the third version.
-        if (!reply.IsDoneOrDisturbed && (reply.State != SqlStates.WrongObjectState || Run.Options.FirstVersion >= ClusterVersion.Third))
+        if (!reply.IsDoneOrDisturbed)
         {
             Fail($"transaction {transaction.Id} was refused: {reply.Error}");
         }

@@ -159,9 +159,9 @@ internal abstract class SwarmFeature
     protected Task<GeoResult<SqlResults>> AskSqlAsync(string database, SqlText sql, string? key = null) =>
         AskAsync((store, options) => store.ExecuteSqlAsync(database, sql, ReadBound.Strong, options, default), key);
 
-    /// <summary>Connects to a random node. Returns null if that is down, or if the cluster is too old for DDL in transactions.</summary>
-    protected SimSqlConnection? ConnectForThirdVersion(string database) =>
-        Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store ? null
+    /// <summary>Connects to a random node. Returns null if that is down.</summary>
+    protected SimSqlConnection? ConnectToAnyNode(string database) =>
+        Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store ? null
         : new(store, database) { Options = new(TimeSpan.FromSeconds(8)) };
 
     /// <summary>True after success. Any error that a full disk or collected versions do not explain fails the run.</summary>

@@ -51,7 +51,7 @@ internal sealed class TemporaryLoads : SwarmFeature
 
     private async Task LoadAsync()
     {
-        if (Cluster.View.Version < ClusterVersion.Third || Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
+        if (Pick([.. Cluster.Cluster.Nodes.Values]).Store is not { } store)
         {
             return;
         }

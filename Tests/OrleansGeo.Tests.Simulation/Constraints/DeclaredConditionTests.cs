@@ -95,18 +95,6 @@ public sealed class DeclaredConditionTests
     }
 
     [Fact]
-    public void Beside_older_nodes_the_gateway_compares_or_refuses()
-    {
-        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
-        CreateTerms();
-        Assert.Equal(("0", 1), (Ids(Where(Below("term", "30 days"))), Count(Below("term", "30 days"))));
-        Assert.Null(Require(Below("begins", "09:00:00")));
-        Assert.All(
-            [Delete(Below("term", "30 days")).Error, Delete(Below("begins", "9:00")).Error, Require(Below("term", "30 days"))],
-            static error => Assert.Equal("upgrade-needed", error?.Code));
-    }
-
-    [Fact]
     public void Bounds_of_an_index_are_read_as_values_of_the_type()
     {
         CreateTerms();

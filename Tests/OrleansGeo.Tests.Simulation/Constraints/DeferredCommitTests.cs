@@ -110,18 +110,6 @@ public sealed class DeferredCommitTests
     }
 
     [Fact]
-    public void Set_constraints_is_not_sent_to_an_older_node()
-    {
-        const string Defer = "SET CONSTRAINTS ALL DEFERRED";
-        var story = new LockStory();
-        Scenarios.OlderBuild.Keep(story.Host, ClusterVersion.TaggedFields);
-        SimSqlConnection moved = story.Begin(Europe, Serializable, "UPDATE items SET n = 1 WHERE id = 1"), near = story.Connect(Europe);
-        Assert.Equal("55000", story.Send(moved, Defer));
-        Assert.Equal("", story.Send(near, $"BEGIN; UPDATE items SET n = 1 WHERE id = 2; {Defer}"));
-        Assert.Equal("", story.Send(near, $"{Defer}; COMMIT"));
-    }
-
-    [Fact]
     public void Ordinary_keys_allocate_nothing_for_deferred_checks()
     {
         var family = new FamilyStory(880_064);

@@ -165,26 +165,6 @@ public sealed class DeferredKeyTests
         Assert.Contains(Clause, family.Run("SHOW CREATE TABLE children"));
     }
 
-    [Fact]
-    [Long]
-    public void A_deferrable_key_waits_for_the_upgrade_of_all_nodes()
-    {
-        var family = new FamilyStory(880_064);
-        family.Create("parents");
-        Scenarios.OlderBuild.Keep(family.Host, ClusterVersion.TaggedFields);
-        string[] changes =
-        [
-            "CREATE TABLE more (up int REFERENCES parents DEFERRABLE)",
-            "ALTER TABLE children ADD FOREIGN KEY (id) REFERENCES parents INITIALLY DEFERRED",
-            "ALTER TABLE children ALTER CONSTRAINT up DEFERRABLE",
-            "ALTER TABLE parents DISABLE TRIGGER ALL",
-        ];
-        Assert.All(changes, change => Assert.Equal("55000", StateOf(change)));
-        Assert.Equal("23503", StateOf("SET CONSTRAINTS ALL DEFERRED; INSERT INTO children VALUES (1, 9); INSERT INTO parents VALUES (9)"));
-
-        string? StateOf(string statements) => family.Host.Define(statements, FamilyStory.Parents.Database).State();
-    }
-
     private static LockStory Create(string locality)
     {
         var story = new LockStory(locality);

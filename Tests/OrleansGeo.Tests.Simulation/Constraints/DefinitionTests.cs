@@ -198,23 +198,4 @@ public sealed class DefinitionTests
                 request.Operation.ReadResult));
         }
     }
-
-    [Fact]
-    public void New_definitions_wait_for_the_upgrade_of_all_nodes()
-    {
-        var plain = _story.Create(Table("plain", Column("k", DatumType.String), Column("at", DatumType.Timestamp)));
-        OlderBuild.StopForwarding(_story.Host);
-        GeoError?[] errors =
-        [
-            Create(s_spec with { Name = "typed" }), Create(Table("Upper", Column("k", DatumType.String))),
-            _story.Alter(plain, new TableAlteration.SetDefault("at", Datum.Null, "now()")).Error,
-            _story.Alter(plain, new TableAlteration.RenameColumn("at", "_at")).Error,
-            _story.Cluster.Try((store, options) => store.AddCheckAsync(plain, new("c", "k <> ''"), options, default)).Error,
-            _story.Cluster.Try((store, options) => store.SetSqlTypeAsync(plain, "k", "text", options, default)).Error,
-        ];
-        Assert.All(errors, static error => Assert.Equal("upgrade-needed", error?.Code));
-
-        GeoError? Create(TableSpec spec) =>
-            _story.Cluster.Try((store, options) => store.CreateTableAsync(BackupStory.Database, spec, options, default)).Error;
-    }
 }

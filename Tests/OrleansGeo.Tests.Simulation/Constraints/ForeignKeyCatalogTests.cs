@@ -147,15 +147,4 @@ public sealed class ForeignKeyCatalogTests
         var deletion = Host.Ask(late.Value, store => store.WriteRowAsync(Parents, Delete(1), quick, default));
         Assert.False(deletion.IsOk, "a node with an old record deleted a parent");
     }
-
-    [Fact]
-    [Long]
-    public void Foreign_keys_wait_for_the_upgrade_of_all_nodes()
-    {
-        OlderBuild.StopForwarding(Host);
-        var key = new ForeignKeySpec("k", ["v"], ScenarioHost.Regional.Table, []);
-        Assert.Equal(
-            "upgrade-needed",
-                Cluster.Try((store, options) => store.AddForeignKeyAsync(ScenarioHost.Zonal, key, options, default)).Error?.Code);
-    }
 }

@@ -53,14 +53,17 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_small_page_skips_many_expired_rows_in_few_round_trips()
+    public void A_small_page_skips_many_expired_rows_in_few_calls()
     {
         var story = new ExpiryStory("regional", isIndexed: false, AtUntil);
         story.WriteAll(Enumerable.Range(0, 501).Select(i => Row($"r{i:D3}", "x", i < 500 ? story.NowMs : null)));
-        OlderBuild.StopForwarding(story.Host);
-        var page = story.Host.Ask(7, store => store.ScanAsync(Table, All with { Limit = 1 }, ReadBound.Strong, Patient, default));
+        var (caller, scans) = (ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != story.Host.LeaseholderOf(Table)), 0);
+        story.Host.Cluster.Net.Observer = envelope => scans += envelope.From != caller ? 0
+            : envelope.Messages.Count(static message => message is RangeRequest { Operation.Unwrapped: RangeOperation.Scan });
+        var page = story.Host.Ask(
+            caller.Value, store => store.ScanAsync(Table, All with { Limit = 1 }, ReadBound.Strong, Patient, default));
         Assert.Equal(["r500"], KeysOf(Ok(page)));
-        Assert.InRange(page.Meta.RoundTrips, 2, 12);
+        Assert.InRange(scans, 2, 12);
         Assert.Equal(501, story.CountStored());
     }
 

@@ -168,14 +168,6 @@ public sealed class ForwardingTests
         Assert.IsType<RangeOutcome.Unsuitable>(_story.Deliver(s_indexed, sent!));
     }
 
-    [Fact]
-    public void Nothing_is_forwarded_before_all_nodes_can_read_it()
-    {
-        OlderBuild.StopForwarding(Host);
-        _story.Once(static passing => passing.Operation is RangeOperation.Forward, static () => Assert.Fail("a request was forwarded"));
-        Assert.Equal(2, Paid(_story.Put(Caller, s_indexed, "k", 1)).RoundTrips);
-    }
-
     private void IncrementWithDelay(bool isTransaction, long delayMs)
     {
         Host.Cluster.Net.Delays = message => message is RangeRequest { Operation: RangeOperation.Forward } ? delayMs * 1_000 : 0;

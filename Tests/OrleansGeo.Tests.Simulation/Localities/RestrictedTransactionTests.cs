@@ -86,16 +86,6 @@ public sealed class RestrictedTransactionTests
     }
 
     [Fact]
-    public void Beside_nodes_of_an_older_build_the_record_lists_keys()
-    {
-        var story = new ClinicStory();
-        OlderBuild.Keep(story.Host, ClusterVersion.TaggedFields);
-
-        var listed = Assert.Throws<SimFailureException>(() => story.Sql($"{AddOne}; {InsertOf(1)}"));
-        Assert.Contains(Leak, listed.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Overlapping_spans_are_counted_as_one()
     {
         static KeySpan Span(byte start, byte end) => new(new([start]), new([end]));

@@ -105,22 +105,6 @@ public sealed class TokenTests
     }
 
     [Fact]
-    public void Tokens_from_before_the_database_are_refused_before_the_upgrade_too()
-    {
-        _story.Host.Cluster.Net.Loses = static (_, message) => message is VersionReport;
-        OlderBuild.SetVersion(_story.Host, ClusterVersion.Initial);
-        _story.Host.RunFor(1_000);
-        var secret = Host.TokenSecret.ToArray();
-        var page = PageToken.TryOpen(secret, Ok(_story.Scan(s_first)).Next!)! with { At = _beforeDatabase };
-        Assert.Equal("bad-page", _story.Scan(s_first with { PageToken = page.Seal(secret) }).Error?.Code);
-
-        var feed = s_feed with { Start = new ChangeStart.Since(_beforeDatabase) };
-        var cursor = ChangeCursor.At(ChangeCursor.Parse(Ok(_story.ReadFeed(feed)).Cursor)!.Value.Feed, _beforeDatabase);
-        Assert.Equal("bad-cursor", _story.ReadFeed(feed with { Start = new ChangeStart.After(cursor.Format(new())) }).Error?.Code);
-        Assert.Equal(2, _story.CatchUp(ref feed).Count);
-    }
-
-    [Fact]
     public void A_scan_continues_after_its_column_was_renamed_but_not_replaced()
     {
         var scan = s_first with { Where = [new("v", ScanOperator.Equal, Datum.FromString("1"))] };

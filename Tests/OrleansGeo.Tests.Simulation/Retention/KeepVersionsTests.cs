@@ -200,21 +200,4 @@ public sealed class KeepVersionsTests
         GeoError? Step(TransactionStep step) =>
             host.Ask(1, store => store.StepTransactionAsync(Hot.Database, id, step, options, default)).Error;
     }
-
-    [Fact]
-    public void The_setting_is_refused_until_all_nodes_are_upgraded()
-    {
-        var test = new RetentionStory(10);
-        test.Story.BackUp(BackupStory.Spec("newer"));
-        OlderBuild.StopForwarding(test.Host);
-        var (story, keep) = (test.Story, new TableAlteration.KeepVersions(Short));
-        TableSpec spec = new("more", [new("k", DatumType.String)], ["k"], new TableLocality.Regional()) { KeepVersions = Short };
-        GeoError?[] errors =
-        [
-            story.Try((store, options) => store.AlterTableAsync(ScenarioHost.Zonal, keep, options, default)).Error,
-            story.Try((store, options) => store.CreateTableAsync(Hot.Database, spec, options, default)).Error,
-            story.Try((store, options) => store.RestoreBackupAsync(new(new("main", "newer"), "again"), options, default)).Error,
-        ];
-        Assert.All(errors, static error => Assert.Equal("upgrade-needed", error?.Code));
-    }
 }

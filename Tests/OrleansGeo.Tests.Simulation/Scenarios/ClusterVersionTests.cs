@@ -12,14 +12,14 @@ public sealed class ClusterVersionTests
     private readonly ScenarioHost _host = new(830_001, syncMicros: 200);
 
     [Fact]
-    [ShowsPlantedBug(ClusterUpgrade.BugIgnoresSilentNodes, "Expected: Initial")]
+    [ShowsPlantedBug(ClusterUpgrade.BugIgnoresSilentNodes, "Expected: Third")]
     public void The_version_rises_only_when_every_node_has_reported_it()
     {
         var older = new NodeId(9);
         _host.Cluster.Net.Loses = (envelope, message) => message is VersionReport && envelope.To == older;
-        OlderBuild.SetVersion(_host, ClusterVersion.Initial);
+        OlderBuild.SetVersion(_host, ClusterVersions.Minimum);
         _host.RunFor(12_000);
-        Assert.Equal(ClusterVersion.Initial, _host.NodeOf(older).System.Version);
+        Assert.Equal(ClusterVersions.Minimum, _host.NodeOf(older).System.Version);
 
         _host.Cluster.Net.Loses = null;
         _host.RunFor(6_000);
@@ -30,7 +30,7 @@ public sealed class ClusterVersionTests
     public void Every_node_names_the_nodes_that_hold_the_version_back()
     {
         _host.Cluster.Net.Loses = (envelope, message) => message is VersionReport && envelope.To.Value is 3 or 9;
-        OlderBuild.SetVersion(_host, ClusterVersion.Initial);
+        OlderBuild.SetVersion(_host, ClusterVersions.Minimum);
         _host.RunFor(2_000);
 
         // Also between a query and its answers.
@@ -40,7 +40,7 @@ public sealed class ClusterVersionTests
             Assert.All((int[])[1, 2, 4, 8], node => Assert.Equal(["n3", "n9"], _host.NodeOf(new(node)).OlderNodes().ToList()));
         }
 
-        Assert.Equal("1: n3 n9", Shown());
+        Assert.Equal("3: n3 n9", Shown());
         _host.Cluster.Net.Loses = null;
         _host.RunFor(6_000);
         Assert.Equal("4: ", Shown());
@@ -52,7 +52,10 @@ public sealed class ClusterVersionTests
     [Fact]
     public void A_build_that_does_not_read_the_version_cannot_join()
     {
-        var join = new JoinRequest("sim", "n10", ScenarioHost.Home, "a", null, [.. new byte[16]]) { Newest = ClusterVersion.Initial };
+        var join = new JoinRequest("sim", "n10", ScenarioHost.Home, "a", null, [.. new byte[16]])
+        {
+            Newest = ClusterVersions.Minimum,
+        };
         var answer = _host.World.RunTask(
             _host.Cluster.Driver, () => _host.Cluster.Cluster.JoinAsync(new(1), join, RequestOptions.Default), 10_000_000);
         Assert.Equal("build-too-old", answer.Error?.Code);

@@ -140,49 +140,6 @@ public sealed class ImportStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RowImport.BugForgetsUpgrade, Twice)]
-    public void Import_that_is_repeated_after_an_upgrade_writes_nothing()
-    {
-        Create();
-        OlderBuild.StopForwarding(_host);
-        var loses = _host.Cluster.Net.Loses!;
-        _host.Cluster.Net.Loses = (envelope, message) =>
-        {
-            Assert.False(IsRun(message), "a run was sent before the cluster version allowed it");
-            return loses(envelope, message);
-        };
-        IsWrittenOnce(() =>
-        {
-            Await(_host.Ask(1, store => store.CopyTableAsync(s_table, "copy", null, s_patient, default)));
-            Assert.True(_host.Read(1, s_table with { Table = "copy" }, KeyOf(59)).IsOk);
-            _host.Cluster.Net.Loses = null;
-            _host.RunFor(6_000);
-            Assert.Equal(ClusterVersions.Newest, _host.NodeOf(new(5)).System.Version);
-        });
-    }
-
-    [Fact]
-    [ShowsPlantedBug(RowImport.BugTrustsOldVersion, Twice)]
-    public void Node_that_has_missed_the_upgrade_does_not_repeat_an_import()
-    {
-        var behind = new NodeId(9);
-        OlderBuild.StopForwarding(_host);
-        _host.Cluster.Net.Loses = null;
-        _host.Cluster.Net.Delays = message =>
-            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 60_000_000 : 0;
-        _host.RunUntil(() => _host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
-        Assert.Equal(ClusterVersion.Initial, _host.NodeOf(behind).System.Version);
-
-        Assert.Equal(60, ImportThrough(4).Written);
-        Ok(_host.Write(1, ScenarioHost.Zonal, KeyOf(50), "changed"));
-        ImportThrough(behind.Value);
-        Assert.True(Ok(_host.Read(1, ScenarioHost.Zonal, KeyOf(50))).Row["v"].AsString() == "changed", Twice);
-
-        ImportedRows ImportThrough(int node) => Ok(_host.Ask(node, store =>
-            store.ImportRowsAsync(ScenarioHost.Zonal, Puts(60), new(TimeSpan.FromSeconds(2), "import"), default)));
-    }
-
-    [Fact]
     public void Repeated_import_may_name_its_columns_in_another_order()
     {
         ImmutableArray<ColumnSpec> columns = [new("k", DatumType.String), new("v", DatumType.String), new("w", DatumType.String)];

@@ -58,38 +58,6 @@ public sealed class LargeRowTests
         Assert.True(Ok(host.Read(1, new("copy", "t"), "k")).Row["v"] == stale.Row["v"]);
     }
 
-    [Fact]
-    public void Rows_above_1_MiB_wait_until_all_nodes_are_upgraded()
-    {
-        var story = new BackupStory(32);
-        var (host, half) = (story.Host, Datum.FromString(new('a', 600_000)));
-        const string Insert = "INSERT INTO t VALUES ('large', repeat('a', 1100000))";
-        host.Expect($"""
-            ok CREATE TABLE t (k text PRIMARY KEY, v text, w text)
-            ok {Insert}
-            """);
-        story.BackUp(BackupStory.Spec("full"));
-        host.Expect("ok DELETE FROM t");
-        Ok(host.Write(1, s_table, "k", half.AsString()));
-        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
-
-        host.Expect($"""
-            54000 {Insert}
-            54000 UPDATE t SET w = v
-            """);
-        Assert.EndsWith("1048576 bytes, or 4194304 once all nodes have the newest build", Patch().Error?.Detail, StringComparison.Ordinal);
-        var restore = story.End(story.BeginRestore("full", "copy"), OperationState.Failed);
-        Assert.Contains("needs the newest build", restore.ToString(), StringComparison.Ordinal);
-
-        host.Cluster.Net.Loses = null;
-        host.RunFor(6_000);
-        host.Expect($"ok {Insert}");
-        Ok(Patch());
-
-        GeoResult<WriteResult> Patch() => host.Ask(1, store => store.WriteRowAsync(
-            s_table, new(WriteKind.Merge, ScenarioHost.Key("k"), [new("w", half)], Precondition.None), SqlHost.Patient, default));
-    }
-
     [Theory]
     [InlineData("REGIONAL")]
     [InlineData("GLOBAL")]

@@ -56,17 +56,6 @@ public sealed class LargeSnapshotTests
     }
 
     [Fact]
-    public void Nothing_goes_to_the_disk_before_the_cluster_version_allows_it()
-    {
-        _host.Cluster.Net.Loses = static (_, message) => message is VersionReport;
-        OlderBuild.SetVersion(_host, ClusterVersion.Initial);
-        _host.RunFor(1_000);
-        MissWrites(Versions);
-        Assert.Equal(0, MostOnDiskUntilInstalled());
-        AssertCatchesUp();
-    }
-
-    [Fact]
     [ShowsPlantedBug(StagedSnapshot.BugWritesRunsLater, "neither the old nor the new replica")]
     public void Crash_at_any_point_leaves_the_old_or_the_new_replica()
     {

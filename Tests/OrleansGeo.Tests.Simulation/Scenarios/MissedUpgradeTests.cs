@@ -1,9 +1,7 @@
 using OrleansGeo.Localities;
-using OrleansGeo.Protocol;
-using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
-using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Sql;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -11,74 +9,42 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 [Long]
 public sealed class MissedUpgradeTests
 {
-    private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(30));
+    private readonly ScenarioHost _host = new(64, syncMicros: 200);
 
-    [Theory]
-    [InlineData("verify")]
-    [InlineData("diagnose")]
-    [InlineData("create")]
-    [InlineData("keep versions")]
-    [ShowsPlantedBug(GatewayServices.BugTrustsOldVersion, "upgrade-needed", "verify")]
-    public void A_request_is_not_refused_for_an_upgrade_that_is_done(string request)
-    {
-        var (host, behind) = (new ScenarioHost(64, syncMicros: 200), new NodeId(9));
-        OlderBuild.StopForwarding(host);
-        host.Cluster.Net.Loses = null;
-        host.Cluster.Net.Delays = message =>
-            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
-        host.RunUntil(() => host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
-        Assert.Equal(ClusterVersion.Initial, host.NodeOf(behind).System.Version);
-        host.Cluster.Net.Delays = null;
-
-        var table = new TableSpec("Upper", [new("k", DatumType.String)], ["k"], new TableLocality.Regional());
-        var keep = new TableAlteration.KeepVersions(TimeSpan.FromHours(2));
-        var error = request switch
-        {
-            "verify" => host.Ask(behind.Value, store => store.VerifyReplicasAsync(ScenarioHost.Zonal, null, s_patient, default)).Error,
-            "diagnose" => host.Ask(behind.Value, store => store.GetNodeDiagnosticsAsync("n4", s_patient, default)).Error,
-            "create" => host.Ask(behind.Value, store => store.CreateTableAsync("geo", table, s_patient, default)).Error,
-            _ => host.Ask(behind.Value, store => store.AlterTableAsync(ScenarioHost.Zonal, keep, s_patient, default)).Error,
-        };
-        Assert.True(error is null, error?.Code);
-    }
+    public MissedUpgradeTests() => OlderBuild.Keep(_host);
 
     [Fact]
-    [ShowsPlantedBug(BatchRun.BugTrustsOldVersion, "0A000")]
-    public void A_node_that_knows_neither_the_upgrade_nor_the_database_learns_both_before_a_batch()
+    [ShowsPlantedBug(GatewayServices.BugTrustsOldVersion, "upgrade-needed")]
+    public void A_request_is_not_refused_for_an_upgrade_that_is_done()
     {
-        var (host, behind) = (new ScenarioHost(64, syncMicros: 200), new NodeId(9));
-        OlderBuild.StopForwarding(host);
-        host.Cluster.Net.Loses = null;
-        host.Cluster.Net.Delays = message =>
-            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 60_000_000 : 0;
-        host.RunUntil(() => host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
-        var database = new DatabaseSpec("d", ScenarioHost.Home, [ScenarioHost.Home]);
-        var created = host.Ask(4, store => store.CreateDatabaseAsync(database, s_patient, default));
-        Assert.Equal(GeoErrorKind.OutcomeUnknown, created.Error?.Kind);
-        Assert.Equal(ClusterVersion.Initial, host.NodeOf(behind).System.Version);
-        host.Cluster.Net.Delays = null;
+        var behind = new NodeId(9);
+        _host.Cluster.Net.Loses = null;
+        _host.Cluster.Net.Delays = message =>
+            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
+        _host.RunUntil(() => _host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
+        Assert.Equal(ClusterVersions.Minimum, _host.NodeOf(behind).System.Version);
+        _host.Cluster.Net.Delays = null;
 
-        var connection = new SimSqlConnection(host.StoreOf(behind)!, "d") { Options = s_patient };
+        var error = Upsert(behind.Value);
 
-        Assert.Equal("55000", host.Ask(behind.Value, _ => connection.QueryAsync("SELECT lastval()")).State);
+        Assert.True(error is null, error?.Code);
     }
 
     [Fact]
     public void A_request_waits_for_the_report_of_a_node_that_has_just_started()
     {
-        var (host, late) = (new ScenarioHost(64, syncMicros: 200), new NodeId(9));
-        OlderBuild.StopForwarding(host);
-        host.Crash([late]);
-        host.Cluster.Net.Loses = null;
-        host.RunFor(11_000);
-        Assert.Equal("upgrade-needed", Create()?.Code);
+        var late = new NodeId(9);
+        _host.Crash([late]);
+        _host.Cluster.Net.Loses = null;
+        _host.RunFor(11_000);
+        Assert.Equal("upgrade-needed", Upsert(4)?.Code);
 
-        host.Restart([late]);
-        host.RunUntil(() => host.NodeOf(new(4)).IsLive(late), 5_000, "the node does not return");
-        Assert.Equal(["n9"], host.NodeOf(new(4)).OlderNodes().ToList());
-        Assert.Null(Create());
-
-        GeoError? Create() => host.Ask(4, static store => store.CreateTableAsync(
-            "geo", new("Upper", [new("k", DatumType.String)], ["k"], new TableLocality.Regional()), s_patient, default)).Error;
+        _host.Restart([late]);
+        _host.RunUntil(() => _host.NodeOf(new(4)).IsLive(late), 5_000, "the node does not return");
+        Assert.Equal(["n9"], _host.NodeOf(new(4)).OlderNodes().ToList());
+        Assert.Null(Upsert(4));
     }
+
+    private GeoError? Upsert(int node) => _host.Ask(node, static store => store.WriteRowAsync(
+        ScenarioHost.Zonal, ScenarioHost.Put("k", "v") with { Kind = WriteKind.Upsert }, SqlHost.Patient, default)).Error;
 }

@@ -68,14 +68,6 @@ public sealed class NodeReportTests
     }
 
     [Fact]
-    public void No_other_node_is_asked_before_the_cluster_version_allows_it()
-    {
-        OlderBuild.StopForwarding(_host);
-        Assert.Equal(((int[])[1, 2, 3, 5, 6, 7, 8, 9]).Select(static id => (id, ReportGap.UpgradeNeeded)), Gaps(Reports()));
-        Assert.Equal([null, "upgrade-needed"], ((string[])["n4", "n5"]).Select(Diagnose));
-    }
-
-    [Fact]
     public void The_survey_finds_a_range_that_has_its_voters_but_does_not_answer()
     {
         Assert.Empty(Survey().Groups);

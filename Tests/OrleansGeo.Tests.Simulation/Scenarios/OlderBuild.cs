@@ -9,16 +9,14 @@ internal static class OlderBuild
     // By then every node has the new version, and no envelope with the old one is on its way.
     private const long SpreadMs = 600;
 
-    /// <summary>Keeps the cluster at the version in which the called node sends each step of a request to its range.</summary>
-    public static void StopForwarding(ScenarioHost host) => Keep(host, ClusterVersion.Initial);
-
-    /// <summary>Keeps the cluster at a version, as a node of the build with that version does.</summary>
-    public static void Keep(ScenarioHost host, ClusterVersion version)
+    /// <summary>Keeps the cluster at the minimum version, as a node of the previous release does.</summary>
+    public static void Keep(ScenarioHost host)
     {
         var loses = host.Cluster.Net.Loses;
         host.Cluster.Net.Loses = (envelope, message) => message is VersionReport || loses?.Invoke(envelope, message) == true;
-        SetVersion(host, version);
-        host.RunUntil(() => host.Nodes.All(node => host.NodeOf(node).System.Version == version), 5_000, "the version has stayed");
+        SetVersion(host, ClusterVersions.Minimum);
+        host.RunUntil(
+            () => host.Nodes.All(node => host.NodeOf(node).System.Version == ClusterVersions.Minimum), 5_000, "the version has stayed");
     }
 
     /// <summary>Sets the wall clock of a node ahead, and makes the node trust it without asking a majority.</summary>
@@ -55,7 +53,7 @@ internal static class OlderBuild
 
         bool Forget()
         {
-            nodes.ForEach(static node => node.Version.Received = ClusterVersion.Initial);
+            nodes.ForEach(static node => node.Version.Received = ClusterVersions.Minimum);
             return false;
         }
     }

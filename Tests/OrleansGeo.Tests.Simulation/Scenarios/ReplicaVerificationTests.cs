@@ -154,21 +154,6 @@ public sealed class ReplicaVerificationTests
         Assert.Equal("bad-page", host.Ask(1, store => store.VerifyReplicasAsync(null, "x!", s_patient, default)).Error?.Code);
     }
 
-    [Fact]
-    public void Nothing_is_verified_until_all_nodes_are_upgraded()
-    {
-        var host = new ScenarioHost(62, static options => options with { VerifyMicros = 4_000_000 }, syncMicros: 200);
-        OlderBuild.StopForwarding(host);
-        host.RunFor(2_000);
-        var before = Verified();
-        host.RunFor(9_000);
-        Assert.Equal(before, Verified());
-        Assert.Equal("upgrade-needed", host.Ask(1, store => store.VerifyReplicasAsync(null, null, s_patient, default)).Error?.Code);
-
-        long Verified() => host.Nodes.Select(node => host.NodeOf(node).Counters)
-            .Sum(static counters => counters.ReplicaBytesCompared + counters.StorageBytesVerified);
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(4_000_000)]

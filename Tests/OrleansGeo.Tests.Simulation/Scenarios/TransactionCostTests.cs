@@ -84,10 +84,6 @@ public sealed class TransactionCostTests
         _pushes = true;
         Paid(Median(1, default, [TransactionStory.Far], [TransactionStory.Near, s_near2]), HomeToVoterMs * 2, 2);
         Paid(Median(1, default, [TransactionStory.Far], [TransactionStory.Wide, s_wide2]), HomeToVoterMs * 4, 4);
-        OlderBuild.StopForwarding(_story.Host);
-        Paid(Median(4, default, [TransactionStory.Near], [TransactionStory.Near, s_near2]), WestToHomeMs * 3, 3);
-        const double WriteMs = WestToHomeMs + HomeToVoterMs;
-        Paid(Median(4, default, [s_wide2], [TransactionStory.Wide, s_wide2]), WestToHomeMs + (2 * WriteMs), 5);
     }
 
     [Fact]

@@ -291,7 +291,7 @@ public sealed class UpsertTests(ITestOutputHelper output)
     [Fact]
     public void Upserts_are_refused_until_all_nodes_know_them()
     {
-        OlderBuild.StopForwarding(_host);
+        OlderBuild.Keep(_host);
         ImmutableArray<RowWrite> writes = [ScenarioHost.Put("k", "v") with { Kind = WriteKind.Upsert }];
         Assert.Equal(
             ("upgrade-needed", "upgrade-needed"),

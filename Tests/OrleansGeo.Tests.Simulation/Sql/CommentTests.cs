@@ -52,18 +52,4 @@ public sealed class CommentTests
             54000 COMMENT ON SCHEMA s IS '{half}'
             """);
     }
-
-    [Long]
-    [Fact]
-    public void Comments_wait_for_the_upgrade_of_all_nodes()
-    {
-        Ok(Host.Define("COMMENT ON TABLE zonal IS 'table'"));
-        _story.BackUp(BackupStory.Spec("full"));
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-
-        var refused = _story.Try((store, options) => store.RestoreBackupAsync(new(new("main", "full"), "other"), options, default));
-
-        Assert.Contains("comments", refused.Error?.Detail, StringComparison.Ordinal);
-        Host.Expect("55000 COMMENT ON TABLE regional IS 'x'\n55000 COMMENT ON SCHEMA public IS 'x'");
-    }
 }

@@ -38,7 +38,7 @@ public sealed class CommitCostTests
         var (entries, calls) = (CountEntries(), 0);
         Host.Cluster.Net.Loses = (_, message) =>
         {
-            var kind = message is RangeRequest request ? RequestKinds.Of(request.Operation, ClusterVersion.Third) : RequestKind.Other;
+            var kind = message is RangeRequest request ? RequestKinds.Of(request.Operation) : RequestKind.Other;
             calls += kind == RequestKind.Other ? 0 : 1;
             return false;
         };

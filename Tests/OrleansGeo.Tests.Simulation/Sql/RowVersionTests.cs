@@ -106,15 +106,6 @@ public sealed class RowVersionTests
         Assert.Equal(version, Run("SELECT xmin FROM t WHERE b = 'b'"));
     }
 
-    // Clients keep versions, and must get the same from the older nodes of the cluster.
-    [Fact]
-    public void Beside_older_nodes_the_version_is_a_hash_of_the_values()
-    {
-        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
-        Assert.Equal("52283533", Run("CREATE TABLE t (id integer PRIMARY KEY); INSERT INTO t VALUES (1) RETURNING xmin"));
-        Assert.Equal("52283533", Run("SELECT xmin FROM t"));
-    }
-
     [Fact]
     public void Only_stored_rows_have_a_version_and_it_is_not_in_the_star()
     {

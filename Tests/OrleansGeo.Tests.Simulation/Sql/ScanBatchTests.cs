@@ -18,13 +18,11 @@ public sealed class ScanBatchTests
 
     private static readonly IEnumerable<int> s_ids = Enumerable.Range(1, Rows);
 
-    [Theory]
-    [InlineData(ClusterVersion.Third)]
-    [InlineData(ClusterVersion.TaggedFields)]
-    public void Scans_of_another_node_give_each_row_once_and_in_order(ClusterVersion version)
+    [Fact]
+    public void Scans_of_another_node_give_each_row_once_and_in_order()
     {
         var host = Create(new(2, 8), "by row");
-        OlderBuild.Keep(host, version);
+        OlderBuild.Keep(host);
         AssertScans(host);
     }
 

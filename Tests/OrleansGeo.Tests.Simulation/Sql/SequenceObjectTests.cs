@@ -216,20 +216,6 @@ public sealed class SequenceObjectTests
         Assert.Equal("11", Host.Query(1, "SELECT n FROM t").Text());
     }
 
-    [Long]
-    [Fact]
-    public void Sequences_wait_for_the_upgrade_of_all_nodes()
-    {
-        Ok(Host.Define("CREATE SEQUENCE s"));
-        _story.BackUp(BackupStory.Spec("full"));
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-
-        var refused = _story.Try((store, options) => store.RestoreBackupAsync(new(new("main", "full"), "other"), options, default));
-
-        Assert.Contains("CREATE SEQUENCE", refused.Error?.Detail, StringComparison.Ordinal);
-        Host.Expect("55000 CREATE SEQUENCE other");
-    }
-
     private GeoResult<WriteResult> Write(TableRef table, RowWrite write) =>
         Host.Ask(1, store => store.WriteRowAsync(table, write, SqlHost.Patient, default));
 }

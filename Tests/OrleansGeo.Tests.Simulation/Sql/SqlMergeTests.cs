@@ -100,17 +100,11 @@ public sealed class SqlMergeTests
     }
 
     [Fact]
-    public void A_merge_is_sent_to_its_rows_only_when_no_node_is_older()
+    public void A_merge_is_sent_to_its_rows()
     {
-        var (upgraded, mixed) = (new LockStory().Host, new ScenarioHost(880_042, syncMicros: 200));
-        OlderBuild.Keep(mixed, ClusterVersion.TaggedFields);
-        mixed.CreateItems("regional");
-
-        var plan = upgraded.Query(Europe, $"EXPLAIN {For(Merge, 1)}").Text();
-        var done = mixed.Query(Europe, For(Merge, 1));
+        var plan = new LockStory().Host.Query(Europe, $"EXPLAIN {For(Merge, 1)}").Text();
 
         Assert.Contains("Executed in: us-east1; Round trips between regions: 1 ", plan, StringComparison.Ordinal);
-        Assert.Equal((1, true), (Ok(done).Items[0].RowCount, done.Meta.RoundTrips > 1));
     }
 
     private static string For(string text, int id) => text.Replace("#", $"{id}", StringComparison.Ordinal);

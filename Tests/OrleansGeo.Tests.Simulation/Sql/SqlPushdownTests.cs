@@ -165,18 +165,6 @@ public sealed class SqlPushdownTests
         Assert.Equal("20; 30 870", Query($"SELECT count(*) FROM t WHERE region = 'us-west1'; {Totals}", past).Text());
     }
 
-    [Fact]
-    [Long]
-    public void Nodes_of_the_first_cluster_version_get_no_fragment()
-    {
-        Create("regional");
-        OlderBuild.StopForwarding(_host);
-        Assert.Equal("30 870", Query(Totals).Text());
-        Assert.Matches(@"\(rows: 60\)", Query($"EXPLAIN ANALYZE {Count}").Text());
-        Assert.DoesNotContain("At replicas", Query($"EXPLAIN {Count}").Text(), StringComparison.Ordinal);
-        AssertPlain(ReadBound.Strong);
-    }
-
     private static RowWrite Row(int id) => new(
         WriteKind.Put,
         [Datum.FromInt64(id)],

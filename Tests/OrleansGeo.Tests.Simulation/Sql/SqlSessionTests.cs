@@ -154,7 +154,7 @@ public sealed class SqlSessionTests
     [ShowsPlantedBug(TableLocks.BugTrustsTableLock, "a block has committed after its lock was taken")]
     public void Beside_older_nodes_a_lock_of_a_table_is_a_record_that_does_not_outlast_its_node()
     {
-        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
+        OlderBuild.Keep(_host);
         var other = new SqlClientSession(_host, 1);
         Assert.Equal(("25P01", "BEGIN; 42P01"), (_far.Run("LOCK items"), _far.Run("BEGIN; LOCK TABLE nothing")));
         _far.Run($"ROLLBACK; BEGIN; LOCK TABLE items IN ACCESS EXCLUSIVE MODE; {Insert(1)}");

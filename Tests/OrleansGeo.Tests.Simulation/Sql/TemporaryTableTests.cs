@@ -192,19 +192,6 @@ public sealed class TemporaryTableTests
 
     [Long]
     [Fact]
-    public void Beside_older_nodes_a_refused_change_commits_nothing()
-    {
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-        var connection = Story.Connect(1, "early");
-        foreach (var (change, state) in new[] { ("DROP TABLE IF EXISTS absent", "42501"), (Create, "55000") })
-        {
-            Assert.Equal(state, Write(connection, "BEGIN", "INSERT INTO items (id, u) VALUES (5, 5)", change));
-            Assert.Equal("4", Write(connection, "ROLLBACK", Count));
-        }
-    }
-
-    [Long]
-    [Fact]
     public void A_client_that_knows_the_name_of_a_schema_cannot_use_its_tables()
     {
         var owner = Story.Connect(1, "owner", Create).Sql.Session.Settings;

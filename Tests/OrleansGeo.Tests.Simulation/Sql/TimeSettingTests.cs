@@ -68,22 +68,6 @@ public sealed class TimeSettingTests
 
     [Fact]
     [Long]
-    public void Settings_that_an_older_node_would_ignore_wait_for_the_upgrade()
-    {
-        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
-        var connection = Connect();
-
-        Assert.Equal("55000", Start(Connect(), SqlSession.NoSettings.Add("timezone", "Europe/Berlin")).State);
-        Assert.Equal("55000", Send(connection, "SET TIME ZONE 'Europe/Berlin'").State);
-        Assert.Equal("55000", Send(connection, "SET IntervalStyle = iso_8601").State);
-        Assert.Equal("UTC; 1", Send(connection, "SHOW TimeZone; SET TIME ZONE 'GMT'; SET DateStyle = ISO, DMY; SELECT 1").Text);
-        Assert.Equal("55000", Send(connection, "CREATE TABLE t (day date CHECK (day > 'J2451187'))").State);
-        Assert.Equal("55000", Send(connection, "CREATE TABLE t (at timestamptz DEFAULT clock_timestamp())").State);
-        Assert.Null(Send(connection, "CREATE TABLE t (at timestamptz CHECK (at > 'Jan 8, 1999 4:05 PM CET'))").State);
-    }
-
-    [Fact]
-    [Long]
     public void A_checked_column_keeps_its_type_if_the_conversion_depends_on_the_zone()
     {
         var connection = Connect();

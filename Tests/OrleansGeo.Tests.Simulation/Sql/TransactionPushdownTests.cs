@@ -203,10 +203,6 @@ public sealed class TransactionPushdownTests
         story.Host.RunFor(2_000);
         AssertPlain(story.Begin(1, Serializable), "SELECT count(*) FROM tokens", "3");
 
-        OlderBuild.Keep(story.Host, ClusterVersion.TaggedFields);
-        AssertPlain(story.Begin(1, Serializable, "DELETE FROM items WHERE id = 1"), "SELECT count(*) FROM items", "3");
-        Assert.DoesNotContain("At replicas", story.Host.Query(1, "EXPLAIN DELETE FROM items WHERE n = 0").Text(), StringComparison.Ordinal);
-        Assert.Contains("At replicas", story.Host.Query(1, $"EXPLAIN {Totals}").Text(), StringComparison.Ordinal);
 
         void AssertPlain(SimSqlConnection connection, string query, string count)
         {

@@ -22,24 +22,28 @@ public sealed class UninformedLeaseholderTests
         var behind = ScenarioHost.NodesOf(ScenarioHost.Home).Last(node => node != systemLeader);
         var (range, name) = (Host.RangeOf(Items).Id.Value, Host.NodeOf(behind).Self.Name);
         Ok(Host.Ask(1, store => store.TransferLeaderAsync(range, name, SqlHost.Patient, default)));
-        OlderBuild.Keep(Host, ClusterVersion.Initial);
+        OlderBuild.Keep(Host);
 
         _caller = _story.Followers[0];
         Host.Cluster.Net.Loses = null;
         Host.Cluster.Net.Delays = message =>
             message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 600_000_000 : 0;
         Host.RunUntil(() => Host.NodeOf(new(_caller)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
-        Assert.Equal((behind, ClusterVersion.Initial), (Host.LeaseholderOf(Items), Host.NodeOf(behind).System.Version));
+        Assert.Equal((behind, ClusterVersions.Minimum), (Host.LeaseholderOf(Items), Host.NodeOf(behind).System.Version));
     }
 
     private ScenarioHost Host => _story.Host;
 
     [Fact]
-    public void It_returns_its_aggregates() => Assert.Equal("4 10", _story.Send(_story.Connect(_caller, timeoutSeconds: 2), Totals));
+    [ShowsPlantedBug(KnownVersion.BugIgnoresEnvelopes, "Actual: Third")]
+    public void It_answers_in_the_version_of_its_callers()
+    {
+        Assert.Equal("4 10", _story.Send(_story.Connect(_caller, timeoutSeconds: 2), Totals));
+        Assert.Equal(ClusterVersions.Newest, Host.NodeOf(Host.LeaseholderOf(Items)).Version.Current);
+    }
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(KnownVersion.BugIgnoresEnvelopes, "Expected: 40001")]
     public void It_notices_a_lost_lock()
     {
         var loser = _story.Begin(_caller, ReadCommitted, Lock);
@@ -48,16 +52,5 @@ public sealed class UninformedLeaseholderTests
         Host.Cluster.Net.Loses = null;
         Assert.Equal("", _story.Send(_story.Begin(_caller, ReadCommitted, Lock), "COMMIT"));
         Assert.Equal("40001", _story.Send(loser, "INSERT INTO zonal VALUES ('a', 'b'); COMMIT"));
-    }
-
-    [Fact]
-    [Long]
-    [ShowsPlantedBug(OutgoingCalls.BugAcceptsMissingResult, "counted as no rows")]
-    public void An_answer_of_an_older_build_without_its_aggregates_is_not_used()
-    {
-        var totals = _story.Start(_story.Connect(_caller), Totals);
-        OlderBuild.RunWithOwnVersions(Host, 1_000);
-        Assert.False(totals.IsCompleted, "an incomplete answer has counted as no rows");
-        Assert.Equal("4 10", _story.Finish(totals).Text);
     }
 }

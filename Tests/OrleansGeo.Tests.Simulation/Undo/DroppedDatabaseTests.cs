@@ -167,18 +167,6 @@ public sealed class DroppedDatabaseTests
             _host.Ask(1, store => store.ReadChangesAsync(new("d", null, start), SqlHost.Patient, default));
     }
 
-    [Fact]
-    [Long]
-    public void Before_all_nodes_are_upgraded_only_an_empty_database_is_dropped()
-    {
-        Ok(_host.Define("CREATE TABLE t (k int)", "d"));
-        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
-
-        Assert.Contains("newest build", _host.Define("DROP DATABASE d").Error?.Detail);
-        _host.DefineEach("DROP TABLE t; DROP DATABASE d", "d");
-        Assert.Empty(_host.DroppedDatabases());
-    }
-
     private ImmutableArray<DroppedTable> DroppedTablesOf(string database) =>
         Ok(_host.Ask(1, store => store.ListDroppedTablesAsync(database, SqlHost.Patient, default))).Items;
 

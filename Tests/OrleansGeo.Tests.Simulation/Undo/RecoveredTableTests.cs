@@ -85,7 +85,7 @@ public sealed class RecoveredTableTests
         Ok(Host.Define("DROP TABLE t CASCADE"));
 
         var back = _story.Do((store, options) =>
-            store.UndropTableWithReportAsync(s_table, "old", options with { FieldVersion = (byte)ClusterVersion.Third }, default));
+            store.UndropTableWithReportAsync(s_table, "old", options with { FieldVersion = (byte)ClusterVersions.Minimum }, default));
 
         Assert.Equal([ForeignKeyOutcome.TableChanged], back.ForeignKeys.Select(static key => key.Outcome).Distinct());
     }
@@ -99,7 +99,7 @@ public sealed class RecoveredTableTests
             """));
         _story.BackUp(Spec("b"));
         Host.Cluster.Net.Loses = static (_, message) => message is VersionReport;
-        OlderBuild.SetVersion(Host, ClusterVersion.Third);
+        OlderBuild.SetVersion(Host, ClusterVersions.Minimum);
         Host.RunFor(2_000);
 
         var restore = _story.Try(static (store, options) => store.RestoreBackupAsync(new(new("main", "b"), "copy"), options, default));

@@ -35,7 +35,7 @@ internal sealed class MemoryCatalog
         foreach (var statement in SqlParser.Parse(text).Cast<DefinitionStatement>())
         {
             var database = view.Databases["shop"];
-            var plan = DefinitionPlanner.Plan(statement, database, view, new(), ClusterVersion.Third, connection: null);
+            var plan = DefinitionPlanner.Plan(statement, database, view, new(), ClusterVersions.Minimum, connection: null);
             var edits = new CatalogEdits(view, database.Spec, _nextId, new(HlcTimestamp.Zero, "east", 0), new(1));
             plan.Steps.ForEach(step => Assert.Null(edits.Apply(step.Edit)));
             _nextId += plan.Steps.Sum(step => step.Edit.IdsIn(database.Spec));

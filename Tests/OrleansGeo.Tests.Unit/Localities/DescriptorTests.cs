@@ -107,7 +107,7 @@ public sealed class DescriptorTests
 
     private static IEnumerable<PropertyInfo> PropertiesOf(Type type) => type
         .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-        .Where(static one => one.CanWrite && one.Name != nameof(TableInfo.HasOlderReaders));
+        .Where(static one => one.CanWrite);
 
     private static bool IsRecord(Type type) => type.Assembly == typeof(TableInfo).Assembly && type.IsClass && !IsLocality(type);
 

@@ -45,6 +45,7 @@ internal sealed class FakeCluster : IGatewayHost
             Put(key, value);
         }
 
+        Put(SystemKeys.InstanceId, SystemRecords.EncodeInstanceId([1]));
         Leaders[SystemKeys.RangeId] = new(1);
         Publish();
         Gateway = new(this);
@@ -152,6 +153,12 @@ internal sealed class FakeCluster : IGatewayHost
         NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, CancellationToken cancellation)
     {
         operation = operation is RangeOperation.Versioned versioned ? versioned.Operation : operation;
+        if (operation is RangeOperation.Forward)
+        {
+            // The other nodes have no gateway, so the tested one executes each request itself.
+            return new(null, NodeId.None, null, CallFailure.NotSent);
+        }
+
         var call = new FakeCall(to, range, operation, Loop.Time.Millis);
         Calls.Add(call);
         var answer = Script?.Invoke(call) ?? (!IsLive(to) ? FakeAnswer.Lost : new FakeAnswer(Answer(to, range, operation)));

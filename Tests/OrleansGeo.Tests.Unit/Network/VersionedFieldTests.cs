@@ -14,8 +14,8 @@ public sealed class VersionedFieldTests
     private static readonly RequestOptions s_older = RequestOptions.Default with { FieldVersion = SinceAttribute.First };
 
     [Theory]
-    [InlineData(ClusterVersion.Initial, false)]
-    [InlineData(ClusterVersion.TaggedFields, true)]
+    [InlineData(ClusterVersions.Unstated, false)]
+    [InlineData(ClusterVersions.Minimum, true)]
     public void An_envelope_has_the_fields_of_its_cluster_version(ClusterVersion version, bool isKept)
     {
         Assert.Equal(isKept, Send(new RangeOutcome.Unsuitable("why") { IsTemporary = true }, version).IsTemporary);
@@ -37,8 +37,8 @@ public sealed class VersionedFieldTests
     [Fact]
     public void Older_envelopes_have_these_facts_in_their_texts()
     {
-        var temporary = Send(RangeOutcome.Unsuitable.CreateTemporary("why"), ClusterVersion.Initial);
-        var full = Send(RangeOutcome.Overloaded.DiskFull, ClusterVersion.Initial);
+        var temporary = Send(RangeOutcome.Unsuitable.CreateTemporary("why"), ClusterVersions.Unstated);
+        var full = Send(RangeOutcome.Overloaded.DiskFull, ClusterVersions.Unstated);
         Assert.Equal(("why; try again", true), (temporary.Why, temporary.IsTemporary));
         Assert.Equal(("free disk space", true), (full.Queue, full.IsDiskFull));
     }
@@ -88,8 +88,7 @@ public sealed class VersionedFieldTests
     public async Task The_moment_of_a_copy_is_stored_and_sent_as_a_field()
     {
         var job = new JobState("copy", "what", []);
-        Assert.Equal(s_at, Stored(job.WithMoment(s_at, ClusterVersion.TaggedFields)).AsOf);
-        Assert.Null(Stored(job.WithMoment(s_at, ClusterVersion.Initial)).AsOf);
+        Assert.Equal(s_at, Stored(job with { AsOf = s_at }).AsOf);
 
         var store = Remote(new OperationInfo("id", "copy", "d", null, "what", OperationState.Done, s_at, null, 1, 1, null) { AsOf = s_at });
         var sent = await store.GetOperationAsync("id", RequestOptions.Default, TestContext.Current.CancellationToken);

@@ -45,13 +45,6 @@ public sealed class ResolutionPartsTests : IDisposable
         Assert.Equal([ResolutionParts.PartKeys + 1, ResolutionParts.PartKeys, 4], Commit().Select(static part => part.Split(", ").Length));
     }
 
-    [Fact]
-    public void Nothing_is_divided_while_an_older_build_may_lead()
-    {
-        _range.Version = ClusterVersion.Initial;
-        Assert.Equal(["a, b, c, record removed"], Commit());
-    }
-
     public void Dispose() => _range.Dispose();
 
     private string[] Commit()

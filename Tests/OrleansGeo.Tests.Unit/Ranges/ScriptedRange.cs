@@ -48,7 +48,7 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
 
     public HlcTimestamp Bound { get; set; }
 
-    public ClusterVersion Version { get; set; } = ClusterVersion.TaggedFields;
+    public ClusterVersion Version => ClusterVersions.Minimum;
 
     public RangeDescriptor Descriptor { get; set; } =
         new(new(7), new(KeyOf("a"), KeyOf("x")), 1, Configuration.Of([new(1)], []), 1, SurvivalGoal.Zone, []);

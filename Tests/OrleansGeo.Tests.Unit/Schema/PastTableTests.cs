@@ -47,17 +47,4 @@ public sealed class PastTableTests
         Assert.Equal("west", PastTables.OfRow(settled, s_westernRow, s_end.Previous)?.HomeOf(8));
         Assert.Null(PastTables.OfRow(forgotten, s_westernRow, s_end.Previous));
     }
-
-    [Fact]
-    public void Rows_are_not_gathered_in_another_partition_before_all_nodes_are_upgraded()
-    {
-        var leaving = s_leaving with { Becomes = new TableLocality.Regional("west") };
-        var bound = s_database with { SuperRegions = [new("w", ["west"])] };
-
-        var refusal = GatheringChecks.CheckRecords(leaving, bound, ClusterVersion.Initial, ["n3", "n9"]);
-        Assert.Equal("upgrade-needed", refusal?.Code);
-        Assert.EndsWith("upgrade or start n3, n9", refusal!.Detail);
-        Assert.Null(GatheringChecks.CheckRecords(leaving, bound, ClusterVersion.TaggedFields, []));
-        Assert.Null(GatheringChecks.CheckRecords(leaving, s_database, ClusterVersion.Initial, ["n3"]));
-    }
 }

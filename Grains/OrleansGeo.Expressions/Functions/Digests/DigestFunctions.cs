@@ -24,7 +24,7 @@ internal static class DigestFunctions
         var (bytea, text) = (SqlType.Bytea, SqlType.Text);
         foreach (var name in (string[])["sha224", "sha384", "sha512"])
         {
-            catalog.Add(name, [bytea], bytea, call => SqlValue.Bytea(Find(name).Hash(call[0].AsBytes)), FunctionTraits.SinceThird);
+            catalog.Add(name, [bytea], bytea, call => SqlValue.Bytea(Find(name).Hash(call[0].AsBytes)));
         }
 
         foreach (var type in (SqlType[])[bytea, text])

@@ -23,6 +23,9 @@ internal static class UuidFunctions
     public static Expression NewRowId { get; } =
         new Call(new("new_rowid", [], SqlType.Uuid, FunctionTraits.Volatile, static _ => OfNewRow), [], SqlType.Uuid);
 
+    /// <summary>The function gen_random_uuid under its other names. A default that calls it gets the secret of the cluster.</summary>
+    public static ScalarFunction Alias { get; } = new(Random, [], SqlType.Uuid, FunctionTraits.Volatile, static _ => OfChance);
+
     public static void AddTo(FunctionCatalog catalog)
     {
         const FunctionTraits Volatile = FunctionTraits.Volatile;
@@ -30,10 +33,9 @@ internal static class UuidFunctions
         catalog.Add(Random, [], uuid, OfChance, Volatile);
 
         // A call has the name of the built-in function, by which defaults and inserts recognise a key that no other row has.
-        var alias = new ScalarFunction(Random, [], uuid, Volatile | FunctionTraits.SinceThird, static _ => OfChance);
         foreach (var name in (string[])["uuid_generate_v4", "public.uuid_generate_v4", $"public.{Random}"])
         {
-            catalog.Add(name, alias);
+            catalog.Add(name, Alias);
         }
 
         catalog.AddOfExtension("uuid_generate_v1", [], uuid, OfTime, Volatile);

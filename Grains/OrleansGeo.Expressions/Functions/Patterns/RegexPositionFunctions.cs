@@ -26,8 +26,7 @@ internal static class RegexPositionFunctions
             for (var count = required; count <= all.Length; count++)
             {
                 PatternFunctions.AddRegex(
-                    catalog, name, all[..count], result, call => PatternFunctions.FlagsAt(call, flagsAt, allowsGlobal), body,
-                    FunctionTraits.SinceThird);
+                    catalog, name, all[..count], result, call => PatternFunctions.FlagsAt(call, flagsAt, allowsGlobal), body);
             }
         }
     }

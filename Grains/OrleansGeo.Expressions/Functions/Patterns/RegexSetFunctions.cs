@@ -10,14 +10,15 @@ internal static class RegexSetFunctions
 
     public static void AddTo(FunctionCatalog catalog)
     {
-        const FunctionTraits Traits = FunctionTraits.SinceThird;
         var (text, citext) = (SqlType.Text, SqlType.Citext);
         ImmutableArray<SqlType>[] overloads = [[text, text], [text, text, text], [citext, citext], [citext, citext, text]];
         foreach (var parameters in overloads)
         {
-            catalog.Add(new TableFunction("regexp_matches", parameters, text.ToArray(), Traits, static call => Bounded(call, Matches)));
-            catalog.Add(new TableFunction("regexp_split_to_table", parameters, text, Traits, static call => Bounded(call, Split)));
-            catalog.Add("regexp_split_to_array", parameters, text.ToArray(), static call => ArrayOf(Split(call)), Traits);
+            catalog.Add(new TableFunction(
+                "regexp_matches", parameters, text.ToArray(), FunctionTraits.None, static call => Bounded(call, Matches)));
+            catalog.Add(new TableFunction(
+                "regexp_split_to_table", parameters, text, FunctionTraits.None, static call => Bounded(call, Split)));
+            catalog.Add("regexp_split_to_array", parameters, text.ToArray(), static call => ArrayOf(Split(call)));
         }
     }
 

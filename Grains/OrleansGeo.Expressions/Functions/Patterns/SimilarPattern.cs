@@ -10,8 +10,8 @@ internal static class SimilarPattern
     public static void AddTo(FunctionCatalog catalog)
     {
         var text = SqlType.Text;
-        catalog.Add(Name, [text], text, static call => Translate(call[0].AsText, "\\"), FunctionTraits.SinceThird);
-        catalog.Add(Name, [text, text], text, static call => Translate(call[0].AsText, call[1].AsText), FunctionTraits.SinceThird);
+        catalog.Add(Name, [text], text, static call => Translate(call[0].AsText, "\\"));
+        catalog.Add(Name, [text, text], text, static call => Translate(call[0].AsText, call[1].AsText));
     }
 
     private static SqlValue Translate(string pattern, string escape)

@@ -88,10 +88,9 @@ internal sealed class GeneratedColumns
         var isApplied = RowPatch.TryApply(stored, RowPatch.Encode(patches), out var refreshed);
         Invariant.Holds(isApplied);
         stored = refreshed;
-        var bytesMax = Protocol.RowLimit.BytesMax(_layout.Table);
-        return refreshed.Length <= bytesMax ? null : RowViolation.OfGenerated(
+        return refreshed.Length <= Protocol.RowLimit.BytesMax ? null : RowViolation.OfGenerated(
             _layout.Column(_all[^1].Position).Name,
-            new(SqlStates.LimitExceeded, $"the row would have more than {Protocol.RowLimit.Show(bytesMax)}"));
+            new(SqlStates.LimitExceeded, $"the row would have more than {Protocol.RowLimit.BytesMax} bytes"));
     }
 
     private RowViolation? Compute(ReadOnlySpan<Datum> from, Span<Datum> row)

@@ -44,7 +44,7 @@ internal sealed class RowConstraints
             _changing = table.ColumnIds.IndexOf(next.ColumnId);
             var column = spec.Columns[_changing] with { SqlType = next.SqlType };
             var later = spec with { Columns = spec.Columns.SetItem(_changing, column) };
-            _nextType = RowLayout.TypeOf(column) with { HasOlderReaders = table.HasOlderReaders };
+            _nextType = RowLayout.TypeOf(column);
             checks.AddRange(spec.Checks.Select(check => new CompiledCheck(check, later)).Where(one => one.Positions.Contains(_changing)));
             ofDomains.AddRange(DomainColumns.ChecksOf(column, later));
         }

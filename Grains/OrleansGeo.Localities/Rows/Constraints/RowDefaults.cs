@@ -19,6 +19,15 @@ internal readonly record struct DefaultInputs(HlcTimestamp Now, string Region, u
 /// </summary>
 internal sealed class RowDefaults
 {
+    // A retry of a request must generate the same key on every node, also on one of the previous release. There, a default that only
+    // formats gen_random_uuid() with these functions does not use the secret of the cluster.
+    private static readonly string[] s_callsWithoutSecret =
+    [
+        "btrim", "concat", "concat_ws", "current_timestamp", "date_part", "decode", "encode", "extract", "floor", "gen_random_uuid",
+        "jsonb_build_object", "left", "lower", "lpad", "md5", "now", "random", "regexp_replace", "replace", "reverse", "right", "round",
+        "rpad", "sha256", "split_part", "substr", "substring", "to_char", "to_hex", "to_jsonb", "translate", "upper",
+    ];
+
     private readonly RowLayout _layout;
     private readonly int[] _positions;
     private readonly Expression?[] _expressions;
@@ -53,10 +62,7 @@ internal sealed class RowDefaults
             NowUnixMicroseconds = WallTimes.UnixMicrosOf(inputs.Now),
             GatewayRegion = inputs.Region,
             Random = new(inputs.Seed),
-
-            // Other expressions must have the same value on a node of a released version, which may repeat the request.
-            UuidSecret = expression.Contains(static node => node is Call call && call.Function.Traits.HasFlag(FunctionTraits.SinceThird))
-                ? [.. inputs.Secret.Span] : [],
+            UuidSecret = expression.Contains(NeedsSecret) ? [.. inputs.Secret.Span] : [],
             EvaluationBytesMax = CompiledCheck.WorkBytesMax,
         }));
 
@@ -115,4 +121,7 @@ internal sealed class RowDefaults
         Array.IndexOf(_layout.KeyPositions, position) is >= 0 and var inKey
             ? write.Kind == WriteKind.Insert && write.Key[inKey].IsNull
             : write.Values.All(value => _layout.PositionOf(value.Key) != position));
+
+    private static bool NeedsSecret(Expression node) => node is Call { Function: { IsOperator: false } function }
+        && (function == UuidFunctions.Alias || !s_callsWithoutSecret.Contains(function.Name));
 }

@@ -89,7 +89,7 @@ internal sealed class KeyLocks(
     {
         var skipped = rows.SkippedBy(waiting);
         List<Key> keys = [.. wanted.Where(key => !skipped.Contains(key) && !transaction.Writes.ContainsKey(key))];
-        if (await rows.RefusalOfAsync(scope, keys, LockStrength.KeyShare) is { } refusal)
+        if (rows.RefusalOf(keys, LockStrength.KeyShare) is { } refusal)
         {
             return (skipped, refusal);
         }

@@ -51,7 +51,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         (_isReadCommitted, _before, _lost, holder.Statement) = (isReadCommitted, transaction.Mark, null, _locks);
         _statement.Begin(isReadCommitted);
         _counted = holder.Count;
-        transaction.Locks = transaction.Nearby is null && ParentLocks.AreTaken(core) ? this : null;
+        transaction.Locks = transaction.Nearby is null && ParentLocks.AreTaken ? this : null;
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
         {
             transaction.ForgetFirstReads();
@@ -73,8 +73,6 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     public async ValueTask<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockRequest request, bool isNeeded)
     {
-        // Older nodes know only the strongest lock.
-        request = core.View.Version >= ClusterVersion.Third ? request : request with { Strength = LockStrength.Update };
         transaction.Nearby?.Locks.UnionWith(isNeeded ? LocksOn(rows.Keys, request.Strength) : []);
         var skipped = SkippedBy(request.Waiting);
         if (KeysToAskFor(rows, request.Strength, skipped) is [_, ..] keys && await AskAsync(scope, rows, keys, request) is { } failed)
@@ -241,13 +239,13 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     }
 
     /// <summary>Returns null unless the transaction would have too many locks. Shares and index entries count apart.</summary>
-    public ValueTask<GeoError?> RefusalOfAsync(RequestState scope, IReadOnlyList<Key> keys, LockStrength strength)
+    public GeoError? RefusalOf(IReadOnlyList<Key> keys, LockStrength strength)
     {
         holder.MostEntries = Math.Max(holder.MostEntries, transaction.Writes.Count - transaction.Writes.Rows);
         var (rowsMax, held) = (transaction.Limits.RowsMax, holder.Locks.KeysOf(strength) - holder.MostEntries);
         return held + keys.Count > rowsMax && held + keys.Count - LocksOn(keys, strength).Count(holder.Locks.IsCounted) > rowsMax
-            ? new(OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax))
-            : core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL locks rows", "sql");
+            ? OpenTransactionErrors.TooMany("writes", "the transaction locks or writes too many rows", rowsMax)
+            : null;
     }
 
     private static IEnumerable<KeyLock> LocksOn(IEnumerable<Key> keys, LockStrength strength) =>
@@ -278,7 +276,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     private async ValueTask<GeoError?> AskAsync(
         RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<Key> keys, LockRequest request)
     {
-        if (await RefusalOfAsync(scope, keys, request.Strength) is { } refusal)
+        if (RefusalOf(keys, request.Strength) is { } refusal)
         {
             return refusal;
         }
@@ -315,7 +313,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         foreach (var keys in PlantedBug.Is(BugTakesNoLateLocks) ? [] : locks.GroupBy(static one => one.Strength, static one => one.Key))
         {
             var calls = new LockCalls(core, holder, new(keys.Key) { ReadAt = transaction.ReadAt });
-            if ((await RefusalOfAsync(scope, [.. keys], keys.Key) ?? (await calls.LockAsync(scope, keys)).Error) is { } error)
+            if ((RefusalOf([.. keys], keys.Key) ?? (await calls.LockAsync(scope, keys)).Error) is { } error)
             {
                 return ([], error);
             }

@@ -18,8 +18,8 @@ internal readonly struct ParentLocks(GatewayServices core, LockHolder holder)
 
     private static readonly LockRequest s_share = new(LockStrength.KeyShare) { OnlyOrders = true };
 
-    /// <summary>False while some nodes know only exclusive locks.</summary>
-    public static bool AreTaken(GatewayServices core) => core.View.Version >= ClusterVersion.Third && !PlantedBug.Is(BugSharesNothing);
+    /// <summary>True unless a test has planted <see cref="BugSharesNothing"/>.</summary>
+    public static bool AreTaken => !PlantedBug.Is(BugSharesNothing);
 
     /// <summary>True if a key belongs to a global table to which a foreign key refers.</summary>
     public static bool IsGlobal(SystemView view, Key key) => IsGlobal(view.TableOf(TableKeys.TableOf(key.Span))?.Info);

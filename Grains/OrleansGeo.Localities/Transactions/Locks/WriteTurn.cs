@@ -44,11 +44,11 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
         GatewayServices core, RequestState scope, ImmutableArray<KeyWrite> writes, RangeOutcome.RowsLocked locked)
     {
         var (holder, refused) = (HolderOf(core, scope), locked.Locks.Select(static one => one.Key).ToHashSet());
-        var (isSmall, hasStrengths) = (writes.Length <= LockCalls.KeysPerCall, core.View.Version >= ClusterVersion.Third);
+        var isSmall = writes.Length <= LockCalls.KeysPerCall;
         var needed = await core.RunAsync(!isSmall, () => writes
             .Where(write => refused.Contains(write.Key)
                 || (isSmall && !write.IsSharedLock && !holder.Locks.HasGrant(write.Key, write.LockStrength)))
-            .ToLookup(write => hasStrengths ? write.LockStrength : LockStrength.Update, static write => write.Key));
+            .ToLookup(static write => write.LockStrength, static write => write.Key));
         return (await RepeatAsync(core, holder, scope, async () =>
         {
             var removed = await new LockCalls(core, holder, new(LockStrength.Update)).LockAsync(scope, needed[LockStrength.Update]);
@@ -61,7 +61,7 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
     /// <summary>Waits for the children of the global parents that some writes remove. No range knows their locks.</summary>
     public static async ValueTask<GeoError?> AwaitChildrenAsync(GatewayServices core, RequestState scope, ImmutableArray<KeyWrite> writes)
     {
-        if (scope.Tables?.All.Any(ParentLocks.IsGlobal) != true || !ParentLocks.AreTaken(core))
+        if (scope.Tables?.All.Any(ParentLocks.IsGlobal) != true || !ParentLocks.AreTaken)
         {
             return null;
         }

@@ -98,9 +98,7 @@ internal sealed class OpenBody : ITransactionBody
 
         if (refused.Reason is RefusalReason.EntryTooLarge or RefusalReason.TooLarge)
         {
-            return refused.Reason == RefusalReason.TooLarge
-                ? TransactionRefusals.RowTooLarge(RowLimit.BytesMax(_core.View.Version))
-                : TransactionRefusals.StoresTooMuch;
+            return refused.Reason == RefusalReason.TooLarge ? TransactionRefusals.RowTooLarge : TransactionRefusals.StoresTooMuch;
         }
 
         // The refusal of an earlier commit has a position in the plan of that commit, and the transaction may have read more since.

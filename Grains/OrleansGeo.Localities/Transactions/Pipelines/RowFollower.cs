@@ -29,7 +29,7 @@ internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTra
         var isFree = Followed is null && (transaction.Savepoints.Count == 0 || PlantedBug.Is(BugFollowsInSavepoint));
         return isAllowed && isFree && request is { Strength: LockStrength.NoKeyUpdate, Waiting: LockWaiting.Wait }
             && keys is [var key] && !transaction.Rows.ContainsKey(key) && CommitPipelines.HasOnlyLockedReads(transaction)
-            && core.View.Version >= ClusterVersion.Third && !PlantedBug.Is(BugNeverFollows);
+            && !PlantedBug.Is(BugNeverFollows);
     }
 
     /// <summary>Locks one row. If it follows a commit, it adds that version to the reads, and returns no answer.</summary>

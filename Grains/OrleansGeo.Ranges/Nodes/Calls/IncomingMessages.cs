@@ -14,8 +14,19 @@ internal sealed class IncomingMessages(Node node)
             return;
         }
 
+        if (node.Migration.IsPending)
+        {
+            node.Migration.Receive(envelope);
+            return;
+        }
+
+        if (node.Version.Refuses(envelope))
+        {
+            return;
+        }
+
         node.Admission.Check(envelope);
-        if (node.Admission.IsPending && envelope.Messages is not [SeedAdmissionMessage or ClockReport])
+        if (node.Admission.IsPending && envelope.Messages is not [SeedAdmissionMessage or ClockReport or VersionReport])
         {
             return;
         }

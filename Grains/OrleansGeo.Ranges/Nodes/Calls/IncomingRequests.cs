@@ -59,7 +59,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     public void Handle(RangeId range, Caller caller, RangeOperation operation)
     {
         (caller, operation) = Unwrap(caller, operation);
-        if (node.Admission.IsPending)
+        if (node.IsWaiting)
         {
             Reply(caller, new RangeOutcome.NoReplica());
         }

@@ -5,9 +5,6 @@ namespace OrleansGeo.Ranges;
 /// <summary>The requests that this node has sent to ranges, until they are answered or time out.</summary>
 internal sealed class OutgoingCalls
 {
-    /// <summary>Test builds only: an answer that lacks the result of its fragment counts as one without any rows.</summary>
-    public const string BugAcceptsMissingResult = "fragments.accepts-missing-result";
-
     private readonly Node _node;
     private readonly NodeScheduler _scheduler;
     private readonly Dictionary<long, PendingCall> _calls = [];
@@ -48,7 +45,7 @@ internal sealed class OutgoingCalls
         }
 
         var micros = (long)timeout.TotalMicroseconds;
-        var call = new PendingCall(++_lastCall, to) { HasFragment = operation.Unwrapped is RangeOperation.Scan { Fragment: not null } };
+        var call = new PendingCall(++_lastCall, to);
         _calls.Add(call.Id, call);
         Begin(call, directlyFrom, range, operation, micros, parent);
         if (!call.Task.IsCompleted)
@@ -94,11 +91,7 @@ internal sealed class OutgoingCalls
         if (_calls.Remove(id, out var call))
         {
             call.Cancellation.Dispose();
-
-            // A node of an older build leaves the result out while its replica of the system range is behind.
-            var isIncomplete = call.HasFragment && result.Outcome is RangeOutcome.Scanned { Result: null };
-            call.SetResult(
-                isIncomplete && !PlantedBug.Is(BugAcceptsMissingResult) ? result with { Outcome = new RangeOutcome.NoReplica() } : result);
+            call.SetResult(result);
         }
     }
 
@@ -149,8 +142,6 @@ internal sealed class OutgoingCalls
         public long Id => id;
 
         public NodeId To => to;
-
-        public bool HasFragment { get; init; }
 
         public CancellationTokenRegistration Cancellation { get; set; }
 

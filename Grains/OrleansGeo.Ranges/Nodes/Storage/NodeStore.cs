@@ -123,7 +123,7 @@ internal static class NodeStore
     }
 
     internal static void PutIdentity(
-        WriteBatch batch, NodeIdentity identity, CodecWriter buffer, ClusterVersion version = ClusterVersion.Initial)
+        WriteBatch batch, NodeIdentity identity, CodecWriter buffer, ClusterVersion version = ClusterVersions.Minimum)
     {
         buffer.Clear();
         buffer.WriteByte((byte)version);
@@ -132,6 +132,14 @@ internal static class NodeStore
         buffer.WriteString(identity.Name);
         buffer.WriteBytes(identity.TokenSecret.Span);
         batch.Put(LocalKeys.Identity, buffer.Written);
+    }
+
+    /// <summary>Reads the format of an initialised store.</summary>
+    internal static ClusterVersion ReadFormat(IStorageEngine storage)
+    {
+        var isInitialised = storage.TryGet(LocalKeys.Identity, out var bytes);
+        Invariant.Holds(isInitialised);
+        return (ClusterVersion)bytes![0];
     }
 
     /// <summary>Reads the identity of the node that the store belongs to. The name is that of the node or of its silo.</summary>

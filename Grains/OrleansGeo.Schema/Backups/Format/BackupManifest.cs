@@ -14,7 +14,7 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Schedule">The schedule that made it, or null.</param>
 /// <param name="PartOf">In a location that has only the rows of some regions, the location of the backup itself; otherwise null.</param>
 /// <param name="Instance">
-/// The installation of the cluster, which has its own ids of tables. Null if it was written while a node of the first release ran.
+/// The installation of the cluster, which has its own ids of tables. Null in old backups.
 /// </param>
 internal sealed record BackupHeader(
     int Format, string Name, string Id, string Cluster, string Database, HlcTimestamp At, ImmutableArray<string> Locations,
@@ -22,8 +22,8 @@ internal sealed record BackupHeader(
 {
     public const int FirstFormat = 1;
 
-    /// <summary>The same files, whose definitions or rows may need <see cref="ClusterVersion.Third"/>.</summary>
-    public const int WithNewerValues = 2;
+    /// <summary>The same files, whose definitions or rows may need <see cref="ClusterVersions.Minimum"/>.</summary>
+    public const int DefaultFormat = 2;
 
     /// <summary>The same files, whose definitions need <see cref="ClusterVersion.Fourth"/>.</summary>
     public const int WithFourthVersion = 3;
@@ -32,29 +32,11 @@ internal sealed record BackupHeader(
     public string Folder => $"{Name}/{Id}";
 
     /// <summary>Returns the format of a new backup of some tables.</summary>
-    public static int FormatOf(SystemView view, DatabaseSpec database, IEnumerable<TableInfo> tables)
-    {
-        var all = tables.ToList();
-        if (all.Exists(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null))
-        {
-            return WithFourthVersion;
-        }
-
-        var isNewer = view.Version >= ClusterVersion.Third && (DatabaseSchemas.AreNewer(database) || all.Exists(IsNewer));
-        return isNewer ? WithNewerValues : FirstFormat;
-    }
-
-    /// <summary>Returns the instance for new backups. Nodes of the first release would write the same manifest without it.</summary>
-    public static string? InstanceOf(SystemView view) => view.Version >= ClusterVersion.TaggedFields ? view.InstanceId : null;
+    public static int FormatOf(IEnumerable<TableInfo> tables) =>
+        tables.Any(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null) ? WithFourthVersion : DefaultFormat;
 
     /// <summary>True if another cluster, or another installation of this one, has certainly written the backup.</summary>
     public bool IsForeign(SystemView view) => Cluster != view.ClusterId || (Instance is not null && Instance != view.InstanceId);
-
-    private static bool IsNewer(TableInfo table) => Wire.DescriptorCodec.VersionOf(table) >= (byte)ClusterVersion.Third
-        || NewerDefinitions.FindNameIn(table.Spec) is not null || RowLayout.Of(table).Types.Any(MayHaveNewerValues);
-
-    private static bool MayHaveNewerValues(Expressions.StoredType type) =>
-        type is { IsDeclared: true, Storage: DatumType.Float64 or DatumType.Decimal or DatumType.Json };
 }
 
 /// <summary>The last file of a backup. It lists all that a restore reads, including the files of earlier backups.</summary>

@@ -25,13 +25,6 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
-        var need = DatabaseSchemas.AreNewer(before) ? "the backup has schemas or settings of SQL"
-            : !ObjectNames.IsPlain(spec.Database, isWide: false) ? $"the database has the name {spec.Database}" : null;
-        if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Third, need, null) is { } early)
-        {
-            return (null, early);
-        }
-
         var existing = core.View.Databases.GetValueOrDefault(spec.Database);
         var restored = DatabaseSchemas.As(regions.Map(before), spec.Tables.IsEmpty ? before : null);
         var database = existing ?? new(nextId, restored with { Name = spec.Database }, HlcTimestamp.Zero);
@@ -46,7 +39,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var uses = new RestoredUses(core.View, database.Spec, saved.Select(static one => one.Record), isSame);
         var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions, uses)
         {
-            Schemas = DatabaseSchemas.AreNewer(restored) ? [.. restored.Schemas] : null,
+            Schemas = restored.Schemas.SequenceEqual(DatabaseSpec.FirstSchemas) ? null : [.. restored.Schemas],
             IsSameDatabase = isSame,
         };
         var entries = saved.ToDictionary(static one => one.Record.Id, static one => one.Entry);
@@ -62,13 +55,6 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         error ??= uses.Check(plan.Records);
-
-        // This comes last, because the checks of the tables name a more exact reason.
-        if (error is null && manifest.Backup.Format >= BackupHeader.WithNewerValues)
-        {
-            var reason = $"the backup has the format {manifest.Backup.Format}";
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, reason, null);
-        }
 
         var what = $"restore the backup {spec.Backup.Location}/{spec.Backup.Name} into {spec.Database}";
         return error is null
@@ -131,7 +117,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         var planned = plan.Finish(RestoreJob.Copy, $"copy {name.Table} as of {schema.At} to {copy.Name}", schema.At);
-        return (planned with { Table = name.Table, Job = planned.Job.WithMoment(schema.At, core.View.Version) }, null);
+        return (planned with { Table = name.Table, Job = planned.Job with { AsOf = schema.At } }, null);
     }
 
     // Under its own name a table is for use, so it must not lose an index. Under another name it is a copy.
@@ -219,7 +205,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         if ((RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore)
             ?? TableNames.CheckSchema(database.Schemas.Add(QualifiedNames.SchemaOf(original.Spec.Name)), new(database.Name, name))
-            ?? await KeepVersionsRules.CheckAsync(core, scope, original.Spec.KeepVersions)
+            ?? KeepVersionsRules.Check(original.Spec.KeepVersions)
             ?? await DefinitionErrors.CheckVersionAsync(core, scope, original.Spec with { Name = name })) is { } refused)
         {
             return refused;

@@ -43,15 +43,6 @@ internal sealed class PartitionWriter
     public async Task<int> WriteAsync(KeyWrite[] writes, Func<bool>? mustStop = null)
     {
         var (next, runBytes) = (0, writes.Select(static write => write.Value.Length).Append(RunRules.BytesMax).Max());
-
-        // The format of a backup does not tell the size of its rows.
-        if (runBytes > GeoLimits.RowBytesMax
-            && await _core.RequireVersionAsync(_scope, ClusterVersion.Third, $"a row has {runBytes} bytes", null) is { } early)
-        {
-            throw new BackupTaskException(
-                early.Kind == GeoErrorKind.Unprocessable ? TaskProblem.Failed : TaskProblem.Delayed, early.Detail);
-        }
-
         await Task.WhenAll(Enumerable.Range(0, Math.Max(ParallelRunsMin, SentBytes / runBytes)).Select(async _ =>
         {
             for (var goesOn = true; goesOn && next < writes.Length; goesOn = mustStop?.Invoke() != true)

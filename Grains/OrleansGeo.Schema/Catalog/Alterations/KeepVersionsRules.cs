@@ -4,7 +4,6 @@ namespace OrleansGeo.Schema;
 internal static class KeepVersionsRules
 {
     private const string Field = "keepVersions";
-    private const string Need = "the table sets how long its versions are kept";
 
     /// <summary>Returns null if a setting is valid.</summary>
     public static GeoError? Check(TimeSpan? time) =>
@@ -14,10 +13,6 @@ internal static class KeepVersionsRules
         : kept > GeoLimits.KeepVersionsMax ? Invalid(kept, $"at most {DurationText.Of(GeoLimits.KeepVersionsMax)}")
         : kept.Ticks % TimeSpan.TicksPerSecond != 0 ? Invalid(kept, "whole seconds")
         : null;
-
-    /// <summary>Returns null if a table may have this setting in the cluster as it is now.</summary>
-    public static async ValueTask<GeoError?> CheckAsync(GatewayServices core, RequestState scope, TimeSpan? time) => time is null ? null
-        : Check(time) ?? await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, Need, Field);
 
     /// <summary>Returns a setting as text for the hash of a request; empty for none.</summary>
     public static string Describe(TimeSpan? time) => time is { } kept ? $" keep versions {kept.Ticks}" : string.Empty;

@@ -33,7 +33,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var altered = table.Info;
-        error = TableEdits.TryAlter(alteration, core.View.Version, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
+        error = TableEdits.TryAlter(alteration, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
         if (error is null && alteration is TableAlteration.DropFormerName)
         {
             // Another table can take the name at once. So it stays reserved if the ranges could not be told.
@@ -46,10 +46,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
 
     private ValueTask<GeoError?> CheckVersionAsync(RequestState scope, TableAlteration alteration, TableInfo altered) => alteration switch
     {
-        TableAlteration.KeepVersions keep => KeepVersionsRules.CheckAsync(core, scope, keep.Time),
-        TableAlteration.DropFormerName or TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,
-        TableAlteration.SetDefault set when core.View.Version < ClusterVersion.Third && altered.Spec.PrimaryKey.Contains(set.Column) =>
-            core.RequireVersionAsync(scope, ClusterVersion.Third, "a column of the primary key gets another default", null),
+        TableAlteration.KeepVersions or TableAlteration.DropFormerName => default,
+        TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,
         _ => DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec),
     };
 
@@ -71,7 +69,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var (info, renamed) = (table!.Info, table.Info);
-        var tooMany = TableEdits.TryAlter(new TableAlteration.Rename(newName), core.View.Version, ref renamed);
+        var tooMany = TableEdits.TryAlter(new TableAlteration.Rename(newName), ref renamed);
         return tooMany is not null ? (null, tooMany) : (new(
         [
             new(WriteKind.Put, found[2].Key, SystemRecords.Encode(renamed), Precondition.Absent),

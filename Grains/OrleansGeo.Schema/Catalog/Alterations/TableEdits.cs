@@ -48,12 +48,11 @@ internal static class TableEdits
     }
 
     /// <summary>Makes an alteration. For a rename, the caller must check that the name is valid and free.</summary>
-    public static GeoError? TryAlter(TableAlteration alteration, ClusterVersion version, ref TableInfo table)
+    public static GeoError? TryAlter(TableAlteration alteration, ref TableInfo table)
     {
         var before = table;
         var error = TryApply(alteration, ref table);
-        table = error is null && version >= ClusterVersion.Third
-            ? ColumnChanges.NoteHiddenDrops(before, SerialNames.Kept(before, table)) : table;
+        table = error is null ? ColumnChanges.NoteHiddenDrops(before, SerialNames.Kept(before, table)) : table;
         return error;
     }
 

@@ -14,45 +14,13 @@ internal static class DefinitionErrors
     /// <summary>Returns null unless a valid table needs a newer version than the cluster has.</summary>
     public static async ValueTask<GeoError?> CheckVersionAsync(GatewayServices core, RequestState scope, TableSpec table)
     {
-        var error = NewerDefinitions.FindIn(table) is { } need
-            ? await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, need, null)
-            : null;
-        if (error is null && core.View.Version < ClusterVersion.Third && NewerDefinitions.FindNameIn(table) is { } name)
+        if (FindNeedOfFourth(table) is not { } reason)
         {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the table uses the name {name}", null);
+            return null;
         }
 
-        if (error is null && core.View.Version < ClusterVersion.Third && NewerValues.FindIn(table) is { } value)
-        {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, value, null);
-        }
-
-        if (error is null && table.Indexes.SelectMany(static index => index.Columns).FirstOrDefault(IndexSpec.IsLowerCase) is { } element)
-        {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"an index has {element}", null);
-        }
-
-        if (error is null && FindNeedOfFourth(table) is { } reason)
-        {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, reason, null);
-        }
-
-        var deferrable = table.ForeignKeys.FirstOrDefault(static key => key.IsDeferrable || key.IsChildDisabled || key.IsParentDisabled);
-        if (error is null && deferrable is not null)
-        {
-            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the foreign key {deferrable.Name} can be deferred", null);
-        }
-
-        return WithState(error);
-    }
-
-    /// <summary>Does the same for the valid name of a new database.</summary>
-    public static async ValueTask<GeoError?> CheckDatabaseVersionAsync(GatewayServices core, RequestState scope, DatabaseSpec database)
-    {
-        var need = database.HasAsciiCase ? "LC_CTYPE \"C\""
-            : ObjectNames.IsPlain(database.Name, isWide: false) ? null : $"the name {database.Name}";
-        return need is null ? null
-            : WithState(await core.RequireVersionAsync(scope, ClusterVersion.Third, $"the database has {need}", null));
+        var error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, reason, null);
+        return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
     }
 
     /// <summary>Returns the reason why a table needs <see cref="ClusterVersion.Fourth"/>, or null.</summary>
@@ -67,7 +35,4 @@ internal static class DefinitionErrors
             static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
         return renamed is null ? null : $"the enum of {renamed.Name} has a renamed value";
     }
-
-    private static GeoError? WithState(GeoError? error) =>
-        error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
 }

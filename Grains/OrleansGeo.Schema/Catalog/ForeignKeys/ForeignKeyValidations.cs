@@ -16,8 +16,7 @@ internal static class ForeignKeyValidations
         core,
         ForeignKeyStates.With(table, table.Spec.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true })),
         key => key.ReferencedTable != table.Spec.Name,
-        core.View.Version < ClusterVersion.Third ? default
-            : core.Host.Clock.AddMillis((long)SchemaFences.PatienceOf(scope).TotalMilliseconds));
+        core.Host.Clock.AddMillis((long)SchemaFences.PatienceOf(scope).TotalMilliseconds));
 
     /// <summary>Does the same for a dropped table. It loses the keys whose parents were dropped, or no longer fit.</summary>
     public static (TableInfo Table, KeyWrite[] Writes) OfUndropped(GatewayServices core, TableInfo table)

@@ -15,8 +15,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     /// <param name="database">Its database.</param>
     public async Task<GeoError?> CheckAsync(RequestState scope, TableInfo before, TableInfo leaving, DatabaseSpec database)
     {
-        var error = await core.RefreshOldVersionAsync(scope, ClusterVersion.TaggedFields)
-            ?? CheckRecords(leaving, database, core.View.Version, core.Host.OlderNodes());
+        var error = CheckRecords(leaving, database);
         scope.AddTable(before);
         foreach (var partition in before.Partitions)
         {
@@ -36,8 +35,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     }
 
     /// <summary>Returns null unless the change is impossible whatever rows the table has. Pure.</summary>
-    public static GeoError? CheckRecords(
-        TableInfo leaving, DatabaseSpec database, ClusterVersion version, ImmutableArray<string> olderNodes)
+    public static GeoError? CheckRecords(TableInfo leaving, DatabaseSpec database)
     {
         // The ranges of the main partition follow the table, with the old versions in them.
         var main = leaving.Partitions.First(partition => partition.Id == leaving.Id);
@@ -47,8 +45,6 @@ internal sealed class GatheringChecks(GatewayServices core)
                 "rows-leave-super-region",
                 $"{leaving.Spec.Name} began in {home}, and its rows there must not leave the super region {group.Name}: choose a home in "
                 + "that super region, or export the rows and import them into another table", Field)
-            : version < ClusterVersion.TaggedFields && PartitionMerge.TargetOf(leaving, database) != main
-            ? ClusterVersions.Refusal($"the rows of {leaving.Spec.Name} must not pass through {home}", olderNodes, Field)
             : null;
     }
 

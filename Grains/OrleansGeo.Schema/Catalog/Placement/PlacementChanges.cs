@@ -197,7 +197,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, refused);
         }
 
-        moved = core.View.Version >= ClusterVersion.TaggedFields ? TableLocalityChanges.HideAddedColumn(table.Info, moved) : moved;
+        moved = TableLocalityChanges.HideAddedColumn(table.Info, moved);
         if (move.Locality is not null && moved.Becomes is not null
             && await _gathering.CheckAsync(scope, table.Info, moved, database) is { } prevented)
         {

@@ -9,15 +9,6 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
     /// <summary>Test builds only: tables that were dropped before their database stay under its plain name.</summary>
     public const string BugLeavesDroppedTables = "dropping.leaves-dropped-tables";
 
-    private const string Need = "the tables of a dropped database are kept for an undo";
-
-    /// <summary>Tells whether the cluster has <see cref="ClusterVersion.Third"/>, or why that is not known.</summary>
-    public static async Task<(bool IsUpgraded, GeoError? Error)> IsUpgradedAsync(GatewayServices core, RequestState scope)
-    {
-        var error = await core.RequireVersionAsync(scope, ClusterVersion.Third, Need, null);
-        return (error is null, error?.Kind == GeoErrorKind.Unprocessable ? null : error);
-    }
-
     /// <summary>Returns the writes that give the dropped tables of a database, and the traces of its removed ones, its new name.</summary>
     public static IEnumerable<KeyWrite> MoveDroppedTables(SystemView view, DatabaseRecord database, string name)
     {
@@ -92,11 +83,6 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
         }
 
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Database(name), default, Precondition.VersionIs(database.Version));
-        if (await core.RequireVersionAsync(scope, ClusterVersion.Third, Need, "database") is { } tooOld)
-        {
-            return tables.Length == 0 && tooOld.Kind == GeoErrorKind.Unprocessable ? (new([removal]), null) : (null, tooOld);
-        }
-
         if (reach == DropScope.Idle && await core.DatabaseUse.CheckIdleAsync(scope, database) is { } used)
         {
             return (null, used);

@@ -145,7 +145,7 @@ internal sealed class EntryTransactions(
 
             if (entry.CheckSize(0, index) is { } tooLarge)
             {
-                var limit = tooLarge.Index == 0 ? index.ValueBytesMax : GeoLimits.KeyBytesMax;
+                var limit = tooLarge.Index == 0 ? RowLimit.BytesMax : GeoLimits.KeyBytesMax;
                 return new($"the entry of the row {Show(key)} would take more than {limit} bytes");
             }
 

@@ -55,7 +55,7 @@ internal sealed class IndexBackfill(
     public async Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job, Func<bool> mustStop)
     {
         var (fill, rows) = (new Filling(scope, table, index, mustStop), IndexSpans.Rows(table, job.Next));
-        if (index is { Spec.Unique: true, IsUniqueInPartition: false } || core.View.Version < ClusterVersion.TaggedFields)
+        if (index is { Spec.Unique: true, IsUniqueInPartition: false })
         {
             return await ScanAsync(scope, rows, job, (job, page) => WriteEntriesAsync(fill, job, page.Rows, page.ReadAt));
         }

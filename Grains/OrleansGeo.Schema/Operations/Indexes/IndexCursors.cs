@@ -44,8 +44,7 @@ internal sealed class IndexCursors(GatewayServices core)
 
     private async Task<IndexJobState?> ConcealAsync(RequestState scope, IndexJobState job)
     {
-        if (job.Next is not { } next || RestrictedEntries.StartOfValues(core.View, next) is null
-            || core.View.Version < ClusterVersion.TaggedFields || PlantedBug.Is(BugRecordsEntry))
+        if (job.Next is not { } next || RestrictedEntries.StartOfValues(core.View, next) is null || PlantedBug.Is(BugRecordsEntry))
         {
             return job;
         }

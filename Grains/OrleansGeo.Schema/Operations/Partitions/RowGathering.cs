@@ -23,7 +23,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
     /// <summary>Executes the next step. The ranges of the table must reject requests that use an older record.</summary>
     public async Task<GatheringStep> StepAsync(RequestState scope, TableInfo table, DatabaseSpec database)
     {
-        if (GatheringChecks.CheckRecords(table, database, core.View.Version, core.Host.OlderNodes()) is { } impossible)
+        if (GatheringChecks.CheckRecords(table, database) is { } impossible)
         {
             return new(Failure: impossible.Detail);
         }
@@ -54,7 +54,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
 
         // The next record gets a version above this node's clock, and so does every row that is written by it.
         return !core.Host.TryObserve(emptyAt) ? new(Obstacle: $"the clock of a leaseholder is too far ahead, at {emptyAt}")
-            : new(PartitionMerge.Next(table, database, core.View.Version >= ClusterVersion.TaggedFields ? core.Host.Clock : null));
+            : new(PartitionMerge.Next(table, database, core.Host.Clock));
     }
 
     // Moves the first rows from a key on. Without a step there are none, at the timestamp that is returned.

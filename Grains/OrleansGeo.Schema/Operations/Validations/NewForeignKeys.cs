@@ -22,7 +22,7 @@ internal sealed class NewForeignKeys(TableInfo table, ForeignKey[] keys, string 
     {
         foreach (var key in keys)
         {
-            if (key.RequiredParentOf(row) is { } values)
+            if (key.ParentOf(row) is { } values)
             {
                 var then = PastTables.At(key.Parent.Table, at);
                 var parent = ReferenceEquals(then, key.Parent.Table) ? key.Parent

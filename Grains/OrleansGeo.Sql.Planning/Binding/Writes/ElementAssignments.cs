@@ -7,7 +7,7 @@ internal static class ElementAssignments
 {
     private static readonly ScalarFunction s_replace = new(
         "with_element", [SqlType.AnyArray, SqlType.Integer, SqlType.AnyElement], SqlType.AnyArray,
-        FunctionTraits.AcceptsNulls | FunctionTraits.SinceThird, static _ => Replace);
+        FunctionTraits.AcceptsNulls, static _ => Replace);
 
     public static Expression Bind(ElementAssignmentSyntax syntax, Expression array, Scope scope)
     {

@@ -92,11 +92,11 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
     {
         Schema = syntax.Alias is null ? Table.Schema : null,
         IsStored = !IsTriggeredView,
-        Version = Table.HasRowVersions ? RowVersion.OfWrittenRow : null,
+        Version = RowVersion.OfWrittenRow,
     };
 
     /// <summary>Does the same for a row that was read.</summary>
-    public Relation Expose(StoredRow row) => Expose(row.Values) with { Version = Table.HasRowVersions ? row.Version : null };
+    public Relation Expose(StoredRow row) => Expose(row.Values) with { Version = row.Version };
 
     public Relation Expose(ImmutableArray<Expression> row, string name) =>
         new(name, [.. Table.Columns.Zip(row, NamedValue.Of)]) { Table = Table.LocalName };

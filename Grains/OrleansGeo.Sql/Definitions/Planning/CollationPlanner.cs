@@ -83,9 +83,6 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationCont
         return null;
     }
 
-    private void Change(CollationSpec collation, bool exists) => plan.Add(catalog.Version >= ClusterVersion.Third
-        ? new DefinitionStep.OnSchema(
-            catalog.Database.Name, new(collation.Schema, Existed: !exists, exists) { Collation = collation, KeepsTables = true })
-        : throw new SqlException(
-            SqlStates.WrongObjectState, "collations need the cluster version 3; upgrade all nodes first", plan.Offset));
+    private void Change(CollationSpec collation, bool exists) => plan.Add(new DefinitionStep.OnSchema(
+        catalog.Database.Name, new(collation.Schema, Existed: !exists, exists) { Collation = collation, KeepsTables = true }));
 }

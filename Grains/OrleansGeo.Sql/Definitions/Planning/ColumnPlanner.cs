@@ -42,14 +42,10 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var value = column.Sequence is not null || column.DefaultFunction is null ? null : _table.ForExistingRows(
             SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context, types), name.Offset);
         var isGenerated = column.Sequence is not null || value is { IsVolatile: true } || !DomainColumns.FitsExistingRows(column);
-        if (isGenerated && steps.CanRewrite)
+        if (isGenerated)
         {
             steps.AddColumn(column);
             steps.Rewrite.IsNeeded = true;
-        }
-        else if (isGenerated)
-        {
-            AddToEmptyTable(column, TableSteps.CannotRewrite("a new column with a sequence or a volatile default", name.Offset));
         }
         else if (column is { Nullable: false, Default: null, DefaultFunction: null })
         {
@@ -142,7 +138,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
 
     private void DropKeyWith(TableAction.DropColumn drop)
     {
-        if (steps.CanRewrite && _table.Spec.PrimaryKey.Contains(drop.Column.Text) && PrimaryKeys.NameOfStored(_table.Spec) is not null)
+        if (_table.Spec.PrimaryKey.Contains(drop.Column.Text) && PrimaryKeys.NameOfStored(_table.Spec) is not null)
         {
             ForeignKeySteps.Drop(steps, key => key.Columns.Contains(drop.Column.Text));
             new KeyPlanner(steps).Drop($"column {drop.Column.Text}", drop.Cascades);
@@ -231,8 +227,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
 
     // A dump gives an identity the name that it had before its table or column was renamed.
     private Identifier? OtherNameOf(IdentitySyntax identity, ColumnSpec column) =>
-        _table.Catalog.Version >= ClusterVersion.Third && identity.Name is { } given
-        && given.Name.Text != SerialNames.Of(_table.Spec, column)
+        identity.Name is { } given && given.Name.Text != SerialNames.Of(_table.Spec, column)
         && (given.Schema is not { } schema || schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name)) ? given.Name : null;
 
     private void NameSequence(ColumnSpec column, Identifier? name)
@@ -277,7 +272,6 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var column = Ordinary(name, change);
         if (_table.Spec.PrimaryKey.Contains(column.Name))
         {
-            steps.RequireRewrites($"{change} a column of the stored key", name.Offset);
             steps.Rewrite.IsNeeded = true;
         }
 

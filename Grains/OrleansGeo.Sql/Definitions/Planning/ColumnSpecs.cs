@@ -97,7 +97,7 @@ internal static class ColumnSpecs
         written = isImmutable && !usesSettings ? written : StoredTypeNames.Qualify(written, table.Catalog, [type.Sql]);
         return bound is Call { Function.Name: "gen_random_uuid" } ? column with { DefaultFunction = ColumnSpec.RandomUuid }
             : !isImmutable && context.Times.Changed == TimeUse.None ? column with { DefaultFunction = written.Text }
-            : !isImmutable || (usesSettings && table.Catalog.Version >= ClusterVersion.Third) ? column with
+            : !isImmutable || usesSettings ? column with
             {
                 DefaultFunction = StoredLiterals.Fix(
                     written, bound, context, (syntax, other) => SchemaExpressions.BindDefault(syntax, type.Sql, other)),

@@ -5,16 +5,13 @@ namespace OrleansGeo.Sql;
 /// <summary>Plans COMMENT ON.</summary>
 internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement statement)
 {
-    public DefinitionStep Plan() => catalog.Version < ClusterVersion.Third
-        ? throw new SqlException(
-            SqlStates.WrongObjectState, "comments need the cluster version 3; upgrade all nodes first", statement.Offset)
-        : statement.Subject switch
-        {
-            CommentSubject.Schema => OfSchema(statement.Name.Name),
-            CommentSubject.Index => OfIndex(statement.Name),
-            CommentSubject.Sequence => StepOf(SequenceOf(statement.Name).Spec, CommentTarget.Table),
-            _ => OfPart(new(catalog, catalog.FindTable(statement.Name) ?? throw catalog.Missing(statement.Name), new())),
-        };
+    public DefinitionStep Plan() => statement.Subject switch
+    {
+        CommentSubject.Schema => OfSchema(statement.Name.Name),
+        CommentSubject.Index => OfIndex(statement.Name),
+        CommentSubject.Sequence => StepOf(SequenceOf(statement.Name).Spec, CommentTarget.Table),
+        _ => OfPart(new(catalog, catalog.FindTable(statement.Name) ?? throw catalog.Missing(statement.Name), new())),
+    };
 
     private DefinitionStep.OnSchema OfSchema(Identifier name)
     {

@@ -18,7 +18,7 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     public DatabaseSpec Database => database;
 
     /// <summary>The version of the cluster.</summary>
-    public ClusterVersion Version { get; init; }
+    public ClusterVersion Version { get; init; } = ClusterVersions.Minimum;
 
     /// <summary>The connection of the statement; null for a request of REST.</summary>
     public SqlConnection? Connection { get; init; }

@@ -39,7 +39,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <summary>Plans the rewrite of a table whose rows are still stored by a key that was dropped.</summary>
     public static DefinitionPlan PlanWithoutKey(DatabaseSpec database, TableInfo table, EvaluationContext context)
     {
-        var catalog = new DefinitionCatalog(database, DraftViews.With(SystemView.Empty, [table])) { Version = ClusterVersion.Third };
+        var catalog = new DefinitionCatalog(database, DraftViews.With(SystemView.Empty, [table]));
         var steps = new TableSteps(new(catalog, table.Spec, context), new());
         steps.Rewrite.IsNeeded = true;
         steps.FinishRewrite();

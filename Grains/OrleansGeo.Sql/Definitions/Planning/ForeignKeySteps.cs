@@ -15,9 +15,7 @@ internal static class ForeignKeySteps
     public static void Validate(TableSteps steps, string name) => steps.Plan.Add(ValidationOf(steps.Before, name));
 
     /// <summary>Adds the step that changes when a key is checked.</summary>
-    public static void Change(TableSteps steps, ForeignKeyChange change) => steps.Plan.Add(
-        steps.Table.Catalog.Version >= ClusterVersion.Third ? new DefinitionStep.OnForeignKey(change) : throw new SqlException(
-            SqlStates.WrongObjectState, "this change of a foreign key needs the newest build on all nodes", steps.Plan.Offset));
+    public static void Change(TableSteps steps, ForeignKeyChange change) => steps.Plan.Add(new DefinitionStep.OnForeignKey(change));
 
     /// <summary>Disables or enables the side that a table has in each key from or to it.</summary>
     public static void SetTriggers(TableSteps steps, bool isDisabled)

@@ -14,12 +14,6 @@ internal static class GeneratedColumnSteps
             return;
         }
 
-        if (table.Catalog.Version < ClusterVersion.Third)
-        {
-            throw new SqlException(
-                SqlStates.FeatureNotSupported, "a generated column needs the newest build on all nodes", written.Syntax.Offset);
-        }
-
         var column = table.ColumnOf(definition.Name);
         StoredExpression.RefuseSubqueries(written.Text, "column generation expression", written.Syntax.Offset);
         written = StoredTypeNames.Qualify(written, table);

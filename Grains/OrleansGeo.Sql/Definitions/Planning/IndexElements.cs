@@ -92,16 +92,14 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
         return expression;
     }
 
-    // The store has elements of its own for these expressions, which REST can scan. Older nodes know only the one with folded texts.
+    // The store has elements of its own for these expressions, which REST can scan.
     private string? ShortFormOf(Expression bound) => bound switch
     {
         ColumnRef column => IndexSpec.ElementOf(table.Spec.Columns[column.Column].Name),
         Call { Function.Name: "lower", Type.Collation: null, Arguments: [var text] }
             when (text is Cast { Type.Kind: TypeKind.Text, Operand: var operand } ? operand : text)
                 is ColumnRef { Type: { IsString: true, Collation: null }, Column: var position } =>
-            table.Catalog.Version >= ClusterVersion.Third
-                ? IndexSpec.LowerCase(table.Spec.Columns[position].Name)
-                : IndexSpec.Lower(table.Spec.Columns[position].Name),
+            IndexSpec.LowerCase(table.Spec.Columns[position].Name),
         _ => null,
     };
 }

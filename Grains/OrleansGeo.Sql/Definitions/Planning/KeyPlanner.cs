@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Plans the changes of the primary key of an existing table. A new key needs a rewrite. Dropping a key first removes only its name.
-/// So a migration that adds the same key again copies no rows. The stored key cannot change until all nodes are upgraded.
+/// So a migration that adds the same key again copies no rows.
 /// </summary>
 internal sealed class KeyPlanner(TableSteps steps)
 {
@@ -17,11 +17,11 @@ internal sealed class KeyPlanner(TableSteps steps)
         var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
         var (stored, hasRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
         var needsIndex = !PrimaryKeys.CanStoreBy(_table.Spec, key.ColumnNames());
-        if (steps.CanRewrite && !(hasRowId && (needsIndex || key.ColumnNames().SequenceEqual(stored))))
+        if (!(hasRowId && (needsIndex || key.ColumnNames().SequenceEqual(stored))))
         {
             Set(key.ColumnNames(), key.Name);
         }
-        else if (hasRowId)
+        else
         {
             foreach (var column in key.ColumnNames())
             {
@@ -31,17 +31,11 @@ internal sealed class KeyPlanner(TableSteps steps)
             steps.AddIndex(key);
             steps.Plan.Notices.AddRange(needsIndex ? [PrimaryKeys.RowIdNotice(_table.Spec)] : []);
         }
-        else
-        {
-            steps.NamePrimaryKey(key.ColumnNames().Order().SequenceEqual(stored.Order()) ? key.Name
-                : throw TableSteps.CannotRewrite($"a primary key other than ({string.Join(", ", stored)})", syntax.Offset));
-        }
     }
 
     /// <summary>Plans ALTER PRIMARY KEY. As in CockroachDB, the former key stays unique, so foreign keys can still refer to it.</summary>
     public void Alter(TableAction.AlterPrimaryKey alter)
     {
-        steps.RequireRewrites("ALTER PRIMARY KEY", alter.Offset);
         var (former, index) = (PrimaryKeys.ColumnsOf(_table.Spec), _table.Spec.Indexes.FirstOrDefault(PrimaryKeys.IsAdded));
         var (key, name) = (_table.IndexOf(alter.Key), index?.Name ?? PrimaryKeys.NameOfStored(_table.Spec));
         if (key.ColumnNames().Any(column => PrimaryKeys.IsRowId(_table.FindColumn(column)!)))
@@ -66,11 +60,6 @@ internal sealed class KeyPlanner(TableSteps steps)
         ForeignKeySteps.DropDependents(steps, _table.Spec with { PrimaryKeyName = "" }, what, cascades);
         steps.NamePrimaryKey("");
         steps.Plan.Drops.Add(new(steps.Before, cascades, ObjectUse.PrimaryKey));
-        if (!steps.CanRewrite)
-        {
-            steps.Plan.Notices.Add(
-                $"rows of \"{_table.Spec.Name}\" are still stored by ({string.Join(", ", _table.Spec.PrimaryKey)}), which stays unique");
-        }
     }
 
     /// <summary>Lets a table that is rewritten store its rows by a rowid, if its key was dropped.</summary>

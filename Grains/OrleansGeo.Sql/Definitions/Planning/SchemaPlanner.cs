@@ -132,8 +132,6 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         new CollationPlanner(catalog, context, plan).Drop(collations, cascades, schemas.ConvertAll(static one => one.Text));
     }
 
-    private void Change(Identifier name, bool exists, string? comment = null) => plan.Add(catalog.Version >= ClusterVersion.Third
-        ? new DefinitionStep.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists) { Comment = comment })
-        : throw new SqlException(
-            SqlStates.WrongObjectState, "schemas need the cluster version 3; upgrade all nodes first", name.Offset));
+    private void Change(Identifier name, bool exists, string? comment = null) =>
+        plan.Add(new DefinitionStep.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists) { Comment = comment }));
 }

@@ -11,12 +11,6 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 {
     public void Add(SequenceStatement statement)
     {
-        if (catalog.Version < ClusterVersion.Third)
-        {
-            throw new SqlException(
-                SqlStates.WrongObjectState, "sequences need the cluster version 3; upgrade all nodes first", statement.Offset);
-        }
-
         switch (statement)
         {
             case CreateSequenceStatement create:

@@ -36,8 +36,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     /// <summary>Returns a new column whose sequence gets a number if its usual name is taken, as in PostgreSQL.</summary>
     public ColumnSpec WithFreeSequenceName(ColumnSpec column)
     {
-        return catalog.Version < ClusterVersion.Third ? column
-            : SerialNames.With(Spec, column, DefinitionNames.Generated(LocalName, [column.Name], "seq", name => !IsFree(name)));
+        return SerialNames.With(Spec, column, DefinitionNames.Generated(LocalName, [column.Name], "seq", name => !IsFree(name)));
 
         // The statement may have dropped the column that had the name.
         bool IsFree(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored && !catalog.HasRelation(stored)
@@ -165,8 +164,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
             Storing = [.. included.Where(column => !columns.Contains(IndexSpec.ElementOf(column))).Except(Spec.PrimaryKey)],
         };
 
-        // Released programs declare orders while their cluster is being upgraded, so that must not fail.
-        return index.IsComputed || (catalog.Version >= ClusterVersion.Third && orders.Any(static order => order != default))
+        return index.IsComputed || orders.Any(static order => order != default)
             ? IndexExpressions.WithColumnNames(index with { Orders = orders }, Spec, static column => column)
             : index;
     }

@@ -23,15 +23,6 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public RewritePlanner Rewrite => field ??= new(Before);
 
-    /// <summary>False until all nodes are upgraded.</summary>
-    public bool CanRewrite => table.Catalog.Version >= ClusterVersion.Third;
-
-    public static SqlException CannotRewrite(string change, int offset) => new(
-        SqlStates.FeatureNotSupported, $"{change} would rewrite rows, which needs the newest build on all nodes", offset);
-
-    /// <summary>Refuses a change unless rows can be rewritten.</summary>
-    public void RequireRewrites(string change, int offset) => _ = CanRewrite ? true : throw CannotRewrite(change, offset);
-
     /// <summary>Lets one rewrite make all changes so far, if one of them needs that.</summary>
     public void FinishRewrite()
     {

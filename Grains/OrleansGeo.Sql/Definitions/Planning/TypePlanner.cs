@@ -28,7 +28,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private bool MayRound => !_to.Holds(From);
 
     // Reads add the zeros of a declared scale. Without a rewrite, only a short number can get them as a part of its stored form.
-    private bool LosesScaleOfLongNumbers => steps.CanRewrite && From.Sql is { Kind: TypeKind.Numeric, Precision: > ShortDigitsMax }
+    private bool LosesScaleOfLongNumbers => From.Sql is { Kind: TypeKind.Numeric, Precision: > ShortDigitsMax }
         && _to.Sql is { Kind: TypeKind.Numeric, Scale: null } && !steps.Table.Spec.PrimaryKey.Contains(_column.Name);
 
     public void Add()
@@ -72,7 +72,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         RequireUnused();
         ForeignKeySteps.Recreate(steps, _column.Name);
         var uncast = FindUncastDefault();
-        var hasNewTexts = steps.CanRewrite && new FormerCasts(steps, _column.Name, From.Sql, _to.Sql).Add(Offset);
+        var hasNewTexts = new FormerCasts(steps, _column.Name, From.Sql, _to.Sql).Add(Offset);
         if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null && !hasNewTexts
             && !LosesScaleOfLongNumbers)
         {
@@ -90,7 +90,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     // change of the type does not. Such a constant becomes an expression of its former type; for others the result is null.
     private string? FindUncastDefault()
     {
-        if (_column.Default is not { } value || !steps.CanRewrite || !MayRound || (From.Sql.Element ?? From.Sql).IsString
+        if (_column.Default is not { } value || !MayRound || (From.Sql.Element ?? From.Sql).IsString
             || From.Sql.Definition is not null || !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
         {
             return null;
@@ -135,7 +135,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         ? IsColumn(cast.Operand) && TypeResolution.Find(cast.Type, steps.Table.Catalog) is { Domain: null } type
             && type.Plain == _to.Sql.Plain
             && (cast.Type.Modifiers.IsEmpty
-                || (type == _to.Sql.WithCollation(null) && !(steps.CanRewrite && MayRound && (type.Element ?? type).IsString)))
+                || (type == _to.Sql.WithCollation(null) && !(MayRound && (type.Element ?? type).IsString)))
         : IsColumn(conversion);
 
     private bool IsColumn(ExpressionSyntax value) =>
@@ -147,7 +147,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         steps.FreeColumn(name);
         var call = new SetSqlType(steps.Table.Name, name, _to.WithDomain.Declaration);
         steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
-        steps.Plan.MayRound |= MayRound && steps.CanRewrite;
+        steps.Plan.MayRound |= MayRound;
         if (From.Storage != _to.Storage)
         {
             steps.Alter(new TableAlteration.DropFormerType(name));
@@ -176,7 +176,6 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             throw SqlException.Unsupported($"{change} of a column in a foreign key", Offset);
         }
 
-        steps.RequireRewrites(change, set.Using?.Offset ?? Offset);
         steps.Rewrite.IsNeeded = true;
         steps.Table.SetColumn(
             uncastDefault is null ? Converted(ConvertedDefault()) : Converted(constant: null) with { DefaultFunction = uncastDefault });

@@ -71,10 +71,8 @@ public sealed class SessionListTests
     public void A_block_that_has_only_the_record_of_a_table_shows_as_its_holder()
     {
         var first = _story.Connect(1, "first");
-        OlderBuild.Keep(_story.Host, ClusterVersion.TaggedFields);
+        OlderBuild.Keep(_story.Host);
         Assert.Equal("", _story.Send(first, "BEGIN; LOCK items"));
-        _story.Host.Cluster.Net.Loses = null;
-        OlderBuild.SetVersion(_story.Host, ClusterVersion.Third);
         _ = _story.Locks.StartWaiting(_story.Connect(2, "second", "BEGIN").Sql, "LOCK items");
         Assert.Equal("second relation first", _story.Waits());
     }
@@ -143,20 +141,6 @@ public sealed class SessionListTests
         _story.Host.Cluster.Network.Partition(WanSide.Nodes(new NodeId(Europe)), CutDirection.Both);
         _story.Host.RunFor(10_000);
         Assert.Equal("caller", _story.Send(caller, $"SELECT application_name {Named}"));
-    }
-
-    [Fact]
-    [Long]
-    public void Nodes_of_an_older_build_are_named_and_not_asked()
-    {
-        OlderBuild.Keep(_story.Host, ClusterVersion.TaggedFields);
-        _story.Host.RunFor(11_000);
-
-        var listed = Ok(_story.Host.Ask(1, static store => store.ListSessionsAsync(null, SqlHost.Patient, default)));
-        Assert.Equal(Enumerable.Repeat(ReportGap.UpgradeNeeded, 8), listed.Missing.Select(static one => one.Gap));
-        var pid = WorkOrigin.PidOf(2, 1);
-        var ended = _story.Host.Ask(1, store => store.EndSessionAsync(null, pid, true, SqlHost.Patient, default));
-        Assert.Equal("upgrade-needed", ended.Error?.Code);
     }
 
     [Fact]

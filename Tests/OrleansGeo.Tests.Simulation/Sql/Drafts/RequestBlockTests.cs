@@ -168,26 +168,6 @@ public sealed class RequestBlockTests
 
     [Theory]
     [Long]
-    [InlineData($"{Add}; CREATE TABLE t (a int)")]
-    [InlineData($"CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
-    [InlineData($"SELECT setval('s_id_seq', 7); CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
-    [ShowsPlantedBug(RequestBlock.BugRepeatsPieces, Twice, $"CREATE TABLE IF NOT EXISTS t (a int); {Add}")]
-    public void A_repeat_after_the_upgrade_finds_the_statements_that_have_committed_one_by_one(string text)
-    {
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-        Ok(Host.Define("CREATE TABLE s (id serial PRIMARY KEY)"));
-        Ok(Host.Define(text, options: s_keyed));
-        Assert.Equal("0A000", Host.Define($"{Add}; CREATE TABLE u AS TABLE t").State());
-        Host.Cluster.Net.Loses = null;
-        OlderBuild.SetVersion(Host, ClusterVersion.Third);
-
-        Ok(Host.Define(text, options: s_keyed, node: Europe));
-
-        Assert.True(_story.Values() == "5; 5; 5; 5", Twice);
-    }
-
-    [Theory]
-    [Long]
     [InlineData(1)]
     [InlineData(Europe)]
     public void Small_TRUNCATEs_that_are_large_together_take_effect_once(int node)

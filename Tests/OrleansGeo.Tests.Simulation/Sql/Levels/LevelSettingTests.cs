@@ -106,14 +106,6 @@ public sealed class LevelSettingTests
     }
 
     [Fact]
-    public void The_setting_is_refused_while_an_older_node_could_execute_a_statement()
-    {
-        OlderBuild.Keep(_story.Host, ClusterVersion.TaggedFields);
-
-        Assert.Equal("55000", _story.Send(_story.Begin(Europe, BeginSnapshot), Sales));
-    }
-
-    [Fact]
     public void A_snapshot_works_with_changes_of_the_schema_and_large_results()
     {
         var connection = _story.Begin(2, $"{BeginSnapshot}; {Sales}");

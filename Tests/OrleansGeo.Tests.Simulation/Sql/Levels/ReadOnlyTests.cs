@@ -171,15 +171,4 @@ public sealed class ReadOnlyTests
 
         Assert.InRange(story.Host.Measure(() => story.Begin(1, $"{ReadOnly}; {Sales}")).Ms, 0, 50);
     }
-
-    [Fact]
-    public void A_declared_report_keeps_its_state_during_an_upgrade()
-    {
-        var story = new LevelStory(InEurope);
-        OlderBuild.Keep(story.Host, ClusterVersion.TaggedFields);
-        var report = story.Begin(1, $"{ReadOnly}; {Sales}");
-        story.Sell();
-
-        Assert.Equal("10", story.Send(report, $"{Stock}; COMMIT"));
-    }
 }

@@ -64,25 +64,6 @@ public sealed class CitextAndInetTests
         Host.Expect("23505 INSERT INTO t VALUES ('a'), ('A')");
     }
 
-    [Long]
-    [Fact]
-    public void Definitions_with_the_types_wait_for_cluster_version_three()
-    {
-        var host = new ScenarioHost(880_082, syncMicros: 200);
-        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
-        host.Expect("""
-            55000 CREATE TABLE t (k citext)
-            55000 CREATE TABLE t (k inet[])
-            55000 CREATE TABLE t (k money)
-            55000 CREATE DATABASE d LC_CTYPE 'C'
-            55000 CREATE TABLE t (k text CHECK (k::cidr IS NOT NULL))
-            ok CREATE TABLE t (k text); INSERT INTO t VALUES ('::01')
-            55000 ALTER TABLE t ALTER k TYPE citext
-            55000 ALTER TABLE t ADD a inet
-            """);
-        Assert.Equal("::1", host.Query(4, "SELECT min(k::inet) FROM t").Text());
-    }
-
     private void Fill(string locality) => Host.Expect($"""
         ok CREATE TABLE hosts (a inet PRIMARY KEY, name citext UNIQUE, net cidr UNIQUE) LOCALITY {locality}
         ok INSERT INTO hosts VALUES ('9.0.0.1', 'ann', '9/8'), ('10.0.0.1', 'Bob', NULL)

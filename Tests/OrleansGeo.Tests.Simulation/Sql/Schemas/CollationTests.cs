@@ -154,25 +154,6 @@ public sealed class CollationTests
         Assert.All(errors, static error => Assert.Equal("wrong-collation", error?.Code));
     }
 
-    [Long]
-    [Fact]
-    public void Collations_wait_for_cluster_version_three()
-    {
-        var host = new ScenarioHost(880_068, syncMicros: 200);
-        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
-
-        host.Expect($"""
-            55000 {CreateCollation}
-            55000 CREATE TABLE t (k text COLLATE "C")
-            55000 CREATE TABLE t (k text CHECK (k COLLATE "de-x-icu" < 'b'))
-            ok CREATE TABLE t (k text COLLATE "default" CHECK (k COLLATE "C" < 'b')); CREATE INDEX ON t (k COLLATE "C")
-            ok ALTER TABLE t ADD CHECK (k COLLATE "C" > 'A' COLLATE "default" AND k COLLATE "POSIX" <> '' COLLATE "C")
-            ok INSERT INTO t VALUES ('B'), ('a')
-            23514 INSERT INTO t VALUES ('A')
-            """);
-        Assert.Equal("a", host.Query(4, "SELECT min(k COLLATE \"de-x-icu\") FROM t").Text());
-    }
-
     private void Fill(string locality) => Host.Expect($"""
         ok {CreateCollation}
         ok {CreateUsers}{locality}

@@ -203,22 +203,6 @@ public sealed class DeclaredIndexTests
         Verify(SqlHost.Database);
     }
 
-    [Fact]
-    public void The_new_kinds_are_refused_until_all_nodes_are_upgraded()
-    {
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-        Host.Expect("""
-            ok CREATE TABLE t (id int PRIMARY KEY, a int, s text)
-            55000 CREATE INDEX ON t (a) WHERE a > 0
-            55000 CREATE INDEX ON t ((a + 1))
-            55000 CREATE INDEX ON t ((1))
-            55000 ALTER TABLE t ADD UNIQUE NULLS NOT DISTINCT (a)
-            55000 CREATE TABLE u (a int UNIQUE NULLS NOT DISTINCT)
-            ok CREATE INDEX ON t (lower(s) DESC)
-            """);
-        Assert.Equal(["lower(s)"], Assert.Single(Host.TableOf("t").Spec.Indexes).Columns);
-    }
-
     private static RowWrite Put(int id, int n, string state) => new(
         WriteKind.Put, [Datum.FromInt64(id)],
         [new("n", Datum.FromInt64(n)), new("state", Datum.FromString(state)), new("code", Datum.FromInt64(id))], Precondition.None);

@@ -336,15 +336,5 @@ public sealed class DefinedTypeTests
             """);
     }
 
-    [Long]
-    [Fact]
-    public void Types_wait_for_cluster_version_three()
-    {
-        var host = new ScenarioHost(880_078, syncMicros: 200);
-        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
-
-        host.Expect("55000 CREATE TYPE mood AS ENUM ('ok')\n55000 CREATE DOMAIN d AS int");
-    }
-
     private void Fill() => Host.Expect($"ok {Types}; {People}; INSERT INTO people VALUES (1, 'sad'), (2, 'ok'), (3, 'happy')");
 }

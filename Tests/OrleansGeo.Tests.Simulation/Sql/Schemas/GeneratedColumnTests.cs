@@ -83,18 +83,6 @@ public sealed class GeneratedColumnTests
             """);
     }
 
-    [Fact]
-    public void Generated_columns_wait_for_cluster_version_three()
-    {
-        var host = new ScenarioHost(880_080, syncMicros: 200);
-        OlderBuild.Keep(host, ClusterVersion.TaggedFields);
-        host.Expect($"""
-            0A000 CREATE TABLE t (side int, {Area})
-            ok CREATE TABLE t (side int)
-            0A000 ALTER TABLE t ADD {Area}
-            """);
-    }
-
     private void Fill() => Host.Expect($"""
         ok CREATE TABLE boxes (id int PRIMARY KEY, side bigint, {Area})
         ok INSERT INTO boxes VALUES (1, 2)

@@ -60,21 +60,4 @@ public sealed class IndexOrderTests
         GeoResult<ScanPage> Scan(ScanRequest scan, string index) => _story.Host.Ask(1, store =>
             store.ScanAsync(new(SqlHost.Database, "t"), scan with { Index = index }, ReadBound.Strong, SqlHost.Patient, default));
     }
-
-    [Fact]
-    public void No_order_is_stored_before_the_upgrade_of_all_nodes()
-    {
-        Ok(_story.Host.Define(Create));
-        _story.BackUp(BackupStory.Spec("full"));
-        Ok(_story.Host.Define("DROP TABLE t"));
-        OlderBuild.Keep(_story.Host, ClusterVersion.TaggedFields);
-
-        Ok(_story.Host.Define(Create));
-        var refused = _story.Try((store, options) => store.RestoreBackupAsync(new(new("main", "full"), "other"), options, default));
-
-        Assert.Equal("0 0", _story.Host.Define(Options).Text());
-        Assert.Equal("upgrade-needed", refused.Error?.Code);
-        var header = _story.Main.Files.Single(static file => file.Key.EndsWith("backup.json", StringComparison.Ordinal)).Value;
-        Assert.Equal(2, JsonElement.Parse(header).GetProperty("format").GetInt32());
-    }
 }

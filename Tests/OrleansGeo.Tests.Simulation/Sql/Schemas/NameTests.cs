@@ -66,37 +66,6 @@ public sealed class NameTests
         Assert.Equal(expected, Ok(Host.Define($"SELECT 1; DROP TABLE {name}")).Items.SelectMany(static one => one.Notices));
     }
 
-    [Fact]
-    public void New_kinds_of_names_wait_for_the_upgrade_of_all_nodes()
-    {
-        Ok(Host.Define("CREATE TABLE t (id int PRIMARY KEY, n int)"));
-        _story.BackUp(BackupStory.Spec("plain"));
-        Ok(Host.Define("""CREATE TABLE other ("a b" int)"""));
-        _story.BackUp(BackupStory.Spec("wide"));
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-
-        Host.Expect("""
-            55000 CREATE DATABASE "Shop"
-            55000 CREATE TABLE "a b" ()
-            55000 CREATE TABLE e ("1st" int)
-            55000 CREATE TABLE e (id int CONSTRAINT "a b" PRIMARY KEY)
-            55000 CREATE INDEX "a b" ON t (n)
-            55000 ALTER TABLE t ADD "a b" int
-            55000 ALTER TABLE t RENAME n TO größe
-            55000 ALTER TABLE t RENAME TO "a.b"
-            55000 ALTER TABLE t ADD CONSTRAINT "a b" CHECK (n > 0)
-            55000 ALTER TABLE t ADD CONSTRAINT "a b" FOREIGN KEY (n) REFERENCES t
-            55000 ALTER TABLE t ADD CONSTRAINT "a b" FOREIGN KEY (n) REFERENCES t NOT VALID
-            """);
-        Assert.Equal(("upgrade-needed", "upgrade-needed"), (TryRestore("plain", "My App"), TryRestore("wide", "other")));
-        Assert.Equal(
-            "upgrade-needed",
-            _story.Try((store, options) => store.CopyTableAsync(new(SqlHost.Database, "t"), "a b", null, options, default)).Error?.Code);
-
-        string? TryRestore(string backup, string database) =>
-            _story.Try((store, options) => store.RestoreBackupAsync(new(new("main", backup), database), options, default)).Error?.Code;
-    }
-
     private void Create(string name, string database)
     {
         var quoted = QuotedNames.Quote(name);

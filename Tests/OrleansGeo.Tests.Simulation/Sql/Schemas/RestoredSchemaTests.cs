@@ -76,17 +76,6 @@ public sealed class RestoredSchemaTests
     }
 
     [Fact]
-    public void A_backup_with_schemas_waits_for_the_upgrade_of_all_nodes()
-    {
-        _story.BackUp(BackupStory.Spec("full"));
-        OlderBuild.Keep(Host, ClusterVersion.TaggedFields);
-
-        var refused = _story.Try((store, options) => store.RestoreBackupAsync(new(new("main", "full"), "other"), options, default));
-
-        Assert.Contains("schemas", refused.Error?.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Schemas_come_back_with_their_database_and_with_a_table()
     {
         Host.DefineEach($"ALTER DATABASE {SqlHost.Database} SURVIVE ZONE FAILURE; DROP SCHEMA sales CASCADE");

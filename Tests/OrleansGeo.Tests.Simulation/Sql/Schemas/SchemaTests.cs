@@ -109,22 +109,4 @@ public sealed class SchemaTests
 
         Assert.Equal(s_orders.Table, Assert.Single(page.Changes).Table);
     }
-
-    [Long]
-    [Fact]
-    public void Schemas_wait_for_the_upgrade_of_all_nodes()
-    {
-        var story = new LockStory();
-        OlderBuild.Keep(story.Host, ClusterVersion.TaggedFields);
-        var connection = story.Connect(1);
-
-        story.Host.Expect("""
-            55000 CREATE SCHEMA sales
-            55000 ALTER SCHEMA public RENAME TO sales
-            55000 DROP SCHEMA public CASCADE
-            notice CREATE SCHEMA IF NOT EXISTS public
-            """);
-        Assert.Equal("4", story.Send(connection, "SET search_path = sales, public; SELECT count(*) FROM items"));
-        Assert.Equal("55000", story.Send(connection, "SET search_path = sales; SELECT count(*) FROM items"));
-    }
 }

@@ -185,25 +185,6 @@ public sealed class StatementFigureTests
 
     [Fact]
     [Long]
-    public void No_size_function_is_sent_to_a_node_that_may_be_older()
-    {
-        const string Size = "SELECT id, pg_table_size('items') FROM items WHERE id = 1";
-        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
-        var session = new SqlClientSession(_host, Europe);
-
-        // The warnings and the work of a statement are known only if the called node has executed it.
-        Assert.NotEmpty(Ok(_host.Query(Europe, Size)).Items[0].Warnings);
-        Assert.Null(session.Query($"BEGIN; SELECT count(*) FROM items; {Size}; COMMIT").Error);
-        var counted = Ok(_host.Ask(Europe, store => store.GetNodeStatementsAsync(null, SqlHost.Patient, default))).Items;
-        var size = Assert.Single(counted, static one => one.Text.Contains("pg_table_size", StringComparison.Ordinal));
-        Assert.Equal((2, 2), (size.Calls, size.RowsRead));
-
-        session.Run("BEGIN; SELECT count(*) FROM items");
-        Assert.Equal("upgrade-needed", session.Query(Size).Error?.Code);
-    }
-
-    [Fact]
-    [Long]
     public void A_slow_request_names_its_slowest_statement_and_its_application()
     {
         _host.GatewayOf(new(Europe)).Log = new SlowLog();

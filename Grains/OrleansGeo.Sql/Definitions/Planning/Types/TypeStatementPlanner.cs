@@ -17,9 +17,6 @@ internal sealed class TypeStatementPlanner(TypeSteps steps)
             case AlterTypeStatement alter:
                 Alter(TypeSteps.Find(_catalog, alter.Name, alter.NeedsDomain) ?? throw TypeSteps.Missing(_catalog, alter.Name), alter);
                 break;
-            case var _ when _catalog.Version < ClusterVersion.Third:
-                throw new SqlException(
-                    SqlStates.WrongObjectState, "enums and domains need the cluster version 3; upgrade all nodes first", statement.Offset);
             case CreateEnumStatement create:
                 new EnumPlanner(steps).Create(create);
                 break;
