@@ -30,10 +30,15 @@ public sealed record ScanCondition(string Column, ScanOperator Operator, Datum L
     public bool IsGroup => Operator is ScanOperator.Or or ScanOperator.And;
 
     /// <summary>Creates a group with the operator <see cref="ScanOperator.Or"/> or <see cref="ScanOperator.And"/>.</summary>
-    public static ScanCondition Group(ScanOperator junction, ImmutableArray<ScanCondition> operands) =>
-        junction is ScanOperator.Or or ScanOperator.And
-            ? new(junction, operands)
-            : throw new ArgumentOutOfRangeException(nameof(junction), junction, "the operator of a group must be Or or And");
+    public static ScanCondition Group(ScanOperator junction, ImmutableArray<ScanCondition> operands)
+    {
+        if (junction is not (ScanOperator.Or or ScanOperator.And))
+        {
+            throw new ArgumentOutOfRangeException(nameof(junction), junction, "the operator of a group must be Or or And");
+        }
+
+        return new(junction, operands);
+    }
 
     /// <summary>Returns the condition that this one or the other holds.</summary>
     public ScanCondition Or(ScanCondition other) => Join(ScanOperator.Or, other);
@@ -45,8 +50,15 @@ public sealed record ScanCondition(string Column, ScanOperator Operator, Datum L
     /// Returns the same comparison for a value inside the json column. Each step is the name of a member, or a position in an array from 0.
     /// A missing value and a JSON null count as null. Values of different JSON types are unequal, and neither is less than the other.
     /// </summary>
-    public ScanCondition At(params ImmutableArray<string> path) =>
-        IsGroup ? throw new InvalidOperationException("a group has no column, so it cannot have a path") : new(this, path);
+    public ScanCondition At(params ImmutableArray<string> path)
+    {
+        if (IsGroup)
+        {
+            throw new InvalidOperationException("a group has no column, so it cannot have a path");
+        }
+
+        return new(this, path);
+    }
 
     /// <summary>Returns all comparisons of a group at any depth, or this comparison.</summary>
     public IEnumerable<ScanCondition> Comparisons() => IsGroup ? Operands.SelectMany(static operand => operand.Comparisons()) : [this];

@@ -58,7 +58,13 @@ public partial interface IGeoStore
     /// Nodes of 0.1.0 refuse this request.
     /// </summary>
     async Task<GeoResult<ImportedRows>> ImportRowsAsync(
-        TableRef table, ImmutableArray<RowWrite> writes, RequestOptions options, CancellationToken cancellation) => this is IForwardingStore
-        ? await AskAsync(new ImportRows(table, writes), options, cancellation)
-        : ImportedRows.Of(await WriteRowsAsync(table, writes, options, cancellation));
+        TableRef table, ImmutableArray<RowWrite> writes, RequestOptions options, CancellationToken cancellation)
+    {
+        if (this is IForwardingStore)
+        {
+            return await AskAsync(new ImportRows(table, writes), options, cancellation);
+        }
+
+        return ImportedRows.Of(await WriteRowsAsync(table, writes, options, cancellation));
+    }
 }

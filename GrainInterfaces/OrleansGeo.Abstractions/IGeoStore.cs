@@ -209,10 +209,15 @@ public partial interface IGeoStore
         AskAsync(new Scan(table, scan, bound), options, cancellation);
 
     private Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
-        where T : class =>
-        this is IForwardingStore store
-            ? store.AskAsync(request, options, cancellation)
-            : throw new NotSupportedException($"{GetType().Name} does not implement {request.GetType().Name}Async");
+        where T : class
+    {
+        if (this is not IForwardingStore store)
+        {
+            throw new NotSupportedException($"{GetType().Name} does not implement {request.GetType().Name}Async");
+        }
+
+        return store.AskAsync(request, options, cancellation);
+    }
 }
 
 /// <summary>Limits of requests, and how long results are kept.</summary>

@@ -38,9 +38,12 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
             values.GetValueOrDefault("Endpoints") ?? throw Wrong("Endpoints is missing"), values.GetValueOrDefault("Region"),
             values.GetValueOrDefault("ApiKey"), values.GetValueOrDefault("Database"),
             values.TryGetValue("RequestsMax", out var limit) ? ParseRequestsMax(limit) : null);
-        return parsed.Addresses.All(static address => HttpGeoStoreOptions.ParseAddress(address) is not null)
-            ? parsed
-            : throw Wrong("Endpoints must be addresses that begin with http:// or https://, separated by commas");
+        if (parsed.Addresses.Any(static address => HttpGeoStoreOptions.ParseAddress(address) is null))
+        {
+            throw Wrong("Endpoints must be addresses that begin with http:// or https://, separated by commas");
+        }
+
+        return parsed;
     }
 
     public static ArgumentException Wrong(string why, string parameter = "connectionString") =>
@@ -71,8 +74,14 @@ internal sealed record GeoConnectionString(string Endpoints, string? Region, str
         return key == nameof(Database) ? QualifiedNames.PartOf(value) : value;
     }
 
-    private static int ParseRequestsMax(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && HttpGeoStoreOptions.IsRequestsMax(number)
-            ? number
-            : throw Wrong("RequestsMax must be a whole number between 4 and 100000");
+    private static int ParseRequestsMax(string text)
+    {
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            || !HttpGeoStoreOptions.IsRequestsMax(number))
+        {
+            throw Wrong("RequestsMax must be a whole number between 4 and 100000");
+        }
+
+        return number;
+    }
 }

@@ -112,10 +112,13 @@ public sealed class HttpGeoStore : IForwardingStore, IReservingStore, IDisposabl
 
         try
         {
-            return slot is not null && (!hasWaited || options.Timeout.TotalMilliseconds >= 1)
-                ? await SendAsync(request, options, cancellation)
-                : cancellation.IsCancellationRequested ? request.Unanswered(NotSent, isSent: false)
-                : new(null, s_overloaded, ResponseMeta.Local());
+            if (slot is null || (hasWaited && options.Timeout.TotalMilliseconds < 1))
+            {
+                return cancellation.IsCancellationRequested ? request.Unanswered(NotSent, isSent: false)
+                    : new(null, s_overloaded, ResponseMeta.Local());
+            }
+
+            return await SendAsync(request, options, cancellation);
         }
         finally
         {

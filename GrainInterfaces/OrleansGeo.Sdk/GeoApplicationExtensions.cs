@@ -69,10 +69,15 @@ public static class GeoApplicationExtensions
     }
 
     // Returns the region.
-    private static string? Connect(IServiceCollection services, string text) =>
-        HostConnection.Add(services, text) is { Database: not null } connection
-            ? connection.Region
-            : throw GeoConnectionString.Wrong("Database is missing");
+    private static string? Connect(IServiceCollection services, string text)
+    {
+        if (HostConnection.Add(services, text) is not { Database: not null } connection)
+        {
+            throw GeoConnectionString.Wrong("Database is missing");
+        }
+
+        return connection.Region;
+    }
 
     private static ISiloBuilder AddProviders(ISiloBuilder silo, string? region, GeoTopology topology)
     {

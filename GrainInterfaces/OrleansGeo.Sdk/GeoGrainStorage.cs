@@ -109,9 +109,12 @@ public sealed class GeoGrainStorage : IGrainStorage
         {
             if (tag is not { } expected)
             {
-                return await stored.ReadAsync(cancellation) is var (_, found)
-                    ? throw Inconsistent(stateName, grainId, found.Version, null)
-                    : null;
+                if (await stored.ReadAsync(cancellation) is var (_, found))
+                {
+                    throw Inconsistent(stateName, grainId, found.Version, null);
+                }
+
+                return null;
             }
 
             try

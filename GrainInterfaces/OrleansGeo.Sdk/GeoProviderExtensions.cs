@@ -32,9 +32,14 @@ public static class GeoProviderExtensions
     {
         var options = ProviderOptions.AddWithTable(silo.AddOrleansGeo().Services, "clustering", "orleans_silos", configure);
         silo.Services.AddSingleton<IMembershipTable>(host =>
-            host.GetService<NodeOnSilo>() is null && host.GetService<IGeoStore>() is not null
-                ? new GeoMembershipTable(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ClusterId)
-                : throw new OrleansConfigurationException(NeedsAnotherCluster));
+        {
+            if (host.GetService<NodeOnSilo>() is not null || host.GetService<IGeoStore>() is null)
+            {
+                throw new OrleansConfigurationException(NeedsAnotherCluster);
+            }
+
+            return new GeoMembershipTable(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ClusterId);
+        });
         return silo;
     }
 

@@ -78,8 +78,12 @@ public static class GeoStreamExtensions
         var options = AddOptions(services, name, ProviderOptions.TableName("orleans_stream", name), configure);
         return (host, _) =>
         {
-            var count = options(host).Queues > 0 ? options(host).Queues
-                : throw new OrleansConfigurationException($"The stream provider {name} needs at least one queue.");
+            var count = options(host).Queues;
+            if (count <= 0)
+            {
+                throw new OrleansConfigurationException($"The stream provider {name} needs at least one queue.");
+            }
+
             var queues = new EventQueues(
                 new(host.GetRequiredService<GeoClient>(), options(host)), host.Cluster().ServiceId, name, count,
                 host.GetRequiredService<Serializer>());
@@ -136,11 +140,16 @@ public static class GeoStreamExtensions
         });
 
     // With larger deliveries, Orleans moves a cursor past events before they are delivered, and a failure of the silo would lose them.
-    private static StreamAdapterFactory FactoryOf(IServiceProvider host, IQueueAdapter adapter, int queues, GeoProviderOptions options) =>
-        AgentsOf(host, adapter.Name).BatchContainerBatchSize <= 1
-            ? new(adapter, queues, () => WatchOf(host, adapter.Name, options))
-            : throw new OrleansConfigurationException(
+    private static StreamAdapterFactory FactoryOf(IServiceProvider host, IQueueAdapter adapter, int queues, GeoProviderOptions options)
+    {
+        if (AgentsOf(host, adapter.Name).BatchContainerBatchSize > 1)
+        {
+            throw new OrleansConfigurationException(
                 $"The stream provider {adapter.Name} needs a BatchContainerBatchSize of 1. Publish several events in one call instead.");
+        }
+
+        return new(adapter, queues, () => WatchOf(host, adapter.Name, options));
+    }
 
     // Orleans would give up an event after a minute, for example while its consumer cannot reach the store.
     private static void ConfigureAgents(ISiloPersistentStreamConfigurator streams) => streams.ConfigurePullingAgent(static agents =>

@@ -130,10 +130,17 @@ public sealed class CertificateSet : IFileContent
 
         // The PEM reader silently skips a certificate whose first line does not begin a line.
         var count = pem.Split("-----BEGIN CERTIFICATE-----").Length - 1;
-        return count == 0 ? throw new UnusableFileException($"The file {path} contains no PEM certificate.")
-            : read.Count < count
-                ? throw new UnusableFileException($"Only {read.Count} of the {count} certificates in the file {path} can be read.")
-            : read;
+        if (count == 0)
+        {
+            throw new UnusableFileException($"The file {path} contains no PEM certificate.");
+        }
+
+        if (read.Count < count)
+        {
+            throw new UnusableFileException($"Only {read.Count} of the {count} certificates in the file {path} can be read.");
+        }
+
+        return read;
     }
 
     private static X509Certificate2 WithKey(CertificateFiles files, string certificate, string key)

@@ -75,10 +75,14 @@ public sealed class ChangeFeed<TRow> : IAsyncEnumerable<RowChange<TRow>>
             try
             {
                 // With a cursor, the table may have been dropped, and its last changes are still to be read.
-                await (request.Start is ChangeStart.After ? Task.CompletedTask : _table.CheckAsync(cancellation));
+                if (request.Start is not ChangeStart.After)
+                {
+                    await _table.CheckAsync(cancellation);
+                }
+
                 var read = await _client.Requests.RunAsync(
                     (store, options, token) => store.ReadChangesAsync(request, options, token), null, null, cancellation);
-                return read.IsOk ? (read.Value, read.Meta) : throw GeoException.Of(read.Error, read.Meta, null);
+                return (RequestLoop.ValueOf(read, null), read.Meta);
             }
             catch (GeoUnavailableException)
             {

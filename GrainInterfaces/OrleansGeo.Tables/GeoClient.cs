@@ -224,7 +224,10 @@ public sealed class GeoDatabase
             };
             var isCreated = await Client.Requests.TryCreateAsync(
                 (store, options, token) => store.CreateTableAsync(Name, spec, options, token), cancellation);
-            found = isCreated ? null : await table.FindAsync(cancellation);
+            if (!isCreated)
+            {
+                found = await table.FindAsync(cancellation);
+            }
         }
 
         Client.Report(found is null ? [] : Mismatches.Of(locality, survive, found));
@@ -280,9 +283,7 @@ public sealed class GeoDatabase
         var begin = (options ?? new()).ToBegin();
         var result = await Client.RunAsync<TransactionBegun>(
             (store, terms, token) => store.BeginTransactionAsync(Name, begin, terms, token), _session, null, null, cancellation);
-        return result.Error is { } error
-            ? throw GeoException.Of(error, result.Meta, null)
-            : new(Client, _session, Name, result.Value!);
+        return new(Client, _session, Name, RequestLoop.ValueOf(result, null));
     }
 
     /// <summary>

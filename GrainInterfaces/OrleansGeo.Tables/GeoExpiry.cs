@@ -32,9 +32,15 @@ public static class GeoExpiry
     /// <exception cref="GeoException">The query has no prefix and no condition, or the outcome is unknown.</exception>
     public static Task<OperationInfo> DeleteRowsAsync<TRow>(
         this GeoDatabase database, string table, ScanQuery<TRow> rows, CancellationToken cancellation = default)
-        where TRow : class => rows is { Index: null, From: null, To: null, Take: null }
-        ? DeleteAsync(database, table, new(rows.Prefix.Values, rows.Conditions), cancellation)
-        : throw new ArgumentException("Rows are deleted by Prefix and Where only; Index, From, To and Take must be null.", nameof(rows));
+        where TRow : class
+    {
+        if (rows is not { Index: null, From: null, To: null, Take: null })
+        {
+            throw new ArgumentException("Rows are deleted by Prefix and Where only; Index, From, To and Take must be null.", nameof(rows));
+        }
+
+        return DeleteAsync(database, table, new(rows.Prefix.Values, rows.Conditions), cancellation);
+    }
 
     /// <summary>Starts deleting all rows of a table.</summary>
     /// <exception cref="GeoException">The table does not exist, or the outcome is unknown.</exception>

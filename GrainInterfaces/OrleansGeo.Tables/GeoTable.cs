@@ -36,9 +36,12 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         var result = await RunAsync<VersionedRow>(
             (store, options, token) => store.ReadRowAsync(Reference, key.Values, bound ?? ReadBound.Strong, options, token),
             null, null, cancellation);
-        return result.Error is { } error && !GeoException.IsAbsentRow(error)
-            ? throw Refused(error, result.Meta, null)
-            : ToRead(result.Value, result.Meta);
+        if (result.Error is { } error && !GeoException.IsAbsentRow(error))
+        {
+            throw Refused(error, result.Meta, null);
+        }
+
+        return ToRead(result.Value, result.Meta);
     }
 
     /// <summary>Reads many rows by their keys at one timestamp. The results are in the order of the keys.</summary>
@@ -142,7 +145,12 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
     {
         await CheckAsync(cancellation);
         var result = await RunAsync(attempt, null, null, cancellation);
-        return result.IsOk ? (result.Value, result.Meta) : throw Refused(result.Error, result.Meta, null);
+        if (!result.IsOk)
+        {
+            throw Refused(result.Error, result.Meta, null);
+        }
+
+        return (result.Value, result.Meta);
     }
 
     internal RowRead<TRow> ToRead(VersionedRow? row, ResponseMeta meta) =>
@@ -157,11 +165,14 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         var result = await RunAsync<WriteResult>(
             (store, terms, token) => store.WriteRowAsync(Reference, write, terms, token),
             requestId, written => written.Version, cancellation);
-        return result.Error is { } error
-            ? throw Refused(error, result.Meta, requestId)
-            : new(
-                result.Value!.Row is { } row ? _map.Read(row) : null, RowKey.OfValues(result.Value.Key), result.Value.Created,
-                result.Value.Version, result.Meta);
+        if (result.Error is { } error)
+        {
+            throw Refused(error, result.Meta, requestId);
+        }
+
+        return new(
+            result.Value!.Row is { } row ? _map.Read(row) : null, RowKey.OfValues(result.Value.Key), result.Value.Created,
+            result.Value.Version, result.Meta);
     }
 
     private Task<GeoResult<TResult>> RunAsync<TResult>(
@@ -189,9 +200,7 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
             result = history.IsOk ? history : result;
         }
 
-        return result.Error is { } error
-            ? throw GeoException.Of(error, result.Meta, null)
-            : _fit = TableFit<TRow>.Of(_map, result.Value!);
+        return _fit = TableFit<TRow>.Of(_map, RequestLoop.ValueOf(result, null));
     }
 
     private Task<GeoResult<TableInfo>> LookUpAsync(ReadBound bound, CancellationToken cancellation) => _client.Requests.RunAsync(

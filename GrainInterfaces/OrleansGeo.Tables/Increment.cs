@@ -29,8 +29,11 @@ public sealed class Increment<TRow>
     public Increment<TRow> By<TValue>(Expression<Func<TRow, TValue>> property, TValue value)
     {
         var column = RowMap<TRow>.Instance.ColumnOf(property);
-        return ColumnType.Find(column.Type) is { IsNumber: true }
-            ? new(Values.RemoveAll(one => one.Key == column.Column).Add(new(column.Column, column.Write(value))))
-            : throw column.Wrong("is not numeric, so it cannot be incremented");
+        if (ColumnType.Find(column.Type) is not { IsNumber: true })
+        {
+            throw column.Wrong("is not numeric, so it cannot be incremented");
+        }
+
+        return new(Values.RemoveAll(one => one.Key == column.Column).Add(new(column.Column, column.Write(value))));
     }
 }

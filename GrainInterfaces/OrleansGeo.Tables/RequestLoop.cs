@@ -39,9 +39,12 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
     {
         var requestId = RequestIds.New();
         var result = await RunAsync(attempt, requestId, null, cancellation);
-        return result.Error is { Kind: not GeoErrorKind.AlreadyExists } error
-            ? throw GeoException.Of(error, result.Meta, requestId)
-            : result.IsOk;
+        if (result.Error is { Kind: not GeoErrorKind.AlreadyExists } error)
+        {
+            throw GeoException.Of(error, result.Meta, requestId);
+        }
+
+        return result.IsOk;
     }
 
     public async Task<GeoResult<TResult>> RunAsync<TResult>(
@@ -75,5 +78,13 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
 
     /// <summary>Returns the value of a result, or throws its error.</summary>
     public static TResult ValueOf<TResult>(GeoResult<TResult> result, string? requestId)
-        where TResult : class => result.IsOk ? result.Value : throw GeoException.Of(result.Error, result.Meta, requestId);
+        where TResult : class
+    {
+        if (!result.IsOk)
+        {
+            throw GeoException.Of(result.Error, result.Meta, requestId);
+        }
+
+        return result.Value;
+    }
 }

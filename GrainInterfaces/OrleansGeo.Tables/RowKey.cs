@@ -36,9 +36,15 @@ public readonly struct RowKey : IEquatable<RowKey>
     /// <summary>Converts any value that can be in a key, such as a typed id, a <see cref="TimeSpan"/> or a <see cref="Uri"/>.</summary>
     /// <exception cref="ArgumentException">The type has no column type, or is stored as JSON.</exception>
     public static RowKey From<TValue>(TValue value)
-        where TValue : notnull => Converters<TValue>.Scalar is { Type: not DatumType.Json } converter
-        ? new([converter.ToDatum(value)])
-        : throw new ArgumentException($"a {typeof(TValue).Name} cannot be in a key", nameof(value));
+        where TValue : notnull
+    {
+        if (Converters<TValue>.Scalar is not { Type: not DatumType.Json } converter)
+        {
+            throw new ArgumentException($"a {typeof(TValue).Name} cannot be in a key", nameof(value));
+        }
+
+        return new([converter.ToDatum(value)]);
+    }
 
     /// <summary>Creates a key from values of the store.</summary>
     public static RowKey OfValues(ImmutableArray<Datum> values) => new(values);

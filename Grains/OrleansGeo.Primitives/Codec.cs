@@ -1,12 +1,24 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace OrleansGeo.Primitives;
 
 /// <summary>The bytes do not have the expected format. The message names the value that was read and why it is refused.</summary>
-public sealed class CodecException(string message) : Exception(message);
+public sealed class CodecException(string message) : Exception(message)
+{
+    /// <summary>Throws if the condition is true. Pass a constant message, because the argument is evaluated on every call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void ThrowIf([DoesNotReturnIf(true)] bool condition, [ConstantExpected] string message)
+    {
+        if (condition)
+        {
+            throw new CodecException(message);
+        }
+    }
+}
 
 /// <summary>
 /// Writes the product's own encoding, which is used on the network, on disk and in the simulator. Unsigned integers are LEB128; signed ones
@@ -153,7 +165,12 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
         var rest = _rest;
         for (var (i, shift) = (0, 0); shift < 64; i++, shift += 7)
         {
-            var b = i < rest.Length ? rest[i] : throw TooShort(1, 0);
+            if (i >= rest.Length)
+            {
+                throw TooShort(1, 0);
+            }
+
+            var b = rest[i];
             if (shift == 63 && b > 1)
             {
                 break;
@@ -181,14 +198,24 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     public int ReadInt32()
     {
         var value = ReadInt64();
-        return value is >= int.MinValue and <= int.MaxValue ? (int)value : throw new CodecException($"{value} does not fit 32 bits");
+        if (value is < int.MinValue or > int.MaxValue)
+        {
+            throw new CodecException($"{value} does not fit 32 bits");
+        }
+
+        return (int)value;
     }
 
     /// <summary>Reads a number of items of at least one byte each, so it cannot exceed the number of bytes left.</summary>
     public int ReadCount()
     {
         var count = ReadUInt64();
-        return count <= (ulong)_rest.Length ? (int)count : throw TooMany(count, _rest.Length);
+        if (count > (ulong)_rest.Length)
+        {
+            throw TooMany(count, _rest.Length);
+        }
+
+        return (int)count;
     }
 
     /// <summary>Reads eight bytes, big endian.</summary>
@@ -229,7 +256,12 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     public byte ReadVersion(string what, byte newest)
     {
         var version = ReadByte();
-        return version >= 1 && version <= newest ? version : throw UnknownVersion(what, version, newest);
+        if (version < 1 || version > newest)
+        {
+            throw UnknownVersion(what, version, newest);
+        }
+
+        return version;
     }
 
     /// <summary>Reads the version of the fields that follow, and refuses one that is newer than this build.</summary>

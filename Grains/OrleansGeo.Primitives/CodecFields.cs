@@ -91,9 +91,17 @@ public static class CodecFields
     {
         var number = reader.ReadByte();
         var value = Unsafe.BitCast<byte, T>(number);
-        return number == 0 ? null
-            : Enum.IsDefined(value) ? value
-            : throw new CodecException($"this build does not know the {what} {number}");
+        if (number == 0)
+        {
+            return null;
+        }
+
+        if (!Enum.IsDefined(value))
+        {
+            throw new CodecException($"this build does not know the {what} {number}");
+        }
+
+        return value;
     }
 
     /// <summary>Writes a string or null.</summary>
@@ -170,6 +178,9 @@ public static class CodecFields
     public static Datum ReadDatum(this ref CodecReader reader) => reader.ReadBool() ? RowCodec.ReadValue(ref reader) : Datum.Null;
 
     /// <summary>Reads the number of a case that may contain other cases. It refuses levels that would exhaust the stack.</summary>
-    public static byte ReadNestedCase(this ref CodecReader reader) =>
-        RuntimeHelpers.TryEnsureSufficientExecutionStack() ? reader.ReadByte() : throw new CodecException("a message has too many levels");
+    public static byte ReadNestedCase(this ref CodecReader reader)
+    {
+        CodecException.ThrowIf(!RuntimeHelpers.TryEnsureSufficientExecutionStack(), "a message has too many levels");
+        return reader.ReadByte();
+    }
 }

@@ -114,17 +114,29 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     public bool NeedsDeclaredType => IsLongDecimal || InfinitySign != 0 || IsNonFiniteNumber;
 
     /// <summary>Creates a string value. An unpaired surrogate causes an <see cref="ArgumentException"/>.</summary>
-    public static Datum FromString(string value) => DatumText.IsWellFormed(value)
-        ? new(DatumType.String, value, 0)
-        : throw new ArgumentException("the string has an unpaired surrogate, which UTF-8 cannot represent", nameof(value));
+    public static Datum FromString(string value)
+    {
+        if (!DatumText.IsWellFormed(value))
+        {
+            throw new ArgumentException("the string has an unpaired surrogate, which UTF-8 cannot represent", nameof(value));
+        }
+
+        return new(DatumType.String, value, 0);
+    }
 
     /// <summary>Creates an integer value.</summary>
     public static Datum FromInt64(long value) => new(DatumType.Int64, null, value);
 
     /// <summary>Creates a double value. NaN and infinities cause an <see cref="ArgumentException"/>; minus zero becomes zero.</summary>
-    public static Datum FromFloat64(double value) => double.IsFinite(value)
-        ? new(DatumType.Float64, null, BitConverter.DoubleToInt64Bits(value == 0 ? 0.0 : value))
-        : throw new ArgumentException("a float64 must be a finite number", nameof(value));
+    public static Datum FromFloat64(double value)
+    {
+        if (!double.IsFinite(value))
+        {
+            throw new ArgumentException("a float64 must be a finite number", nameof(value));
+        }
+
+        return new(DatumType.Float64, null, BitConverter.DoubleToInt64Bits(value == 0 ? 0.0 : value));
+    }
 
     /// <summary>Creates a double value that may be NaN, infinite or minus zero. Only a column with a declared type keeps these.</summary>
     public static Datum FromAnyFloat64(double value) =>
@@ -193,9 +205,15 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     }
 
     /// <summary>Creates a JSON value from a text of any <see cref="ValueForm"/>. It is not parsed again.</summary>
-    public static Datum FromJson(string canonicalText) => canonicalText.Length > 0 && DatumText.IsWellFormed(canonicalText)
-        ? new(DatumType.Json, canonicalText, 0)
-        : throw new ArgumentException("a JSON text must not be empty or have an unpaired surrogate", nameof(canonicalText));
+    public static Datum FromJson(string canonicalText)
+    {
+        if (canonicalText.Length == 0 || !DatumText.IsWellFormed(canonicalText))
+        {
+            throw new ArgumentException("a JSON text must not be empty or have an unpaired surrogate", nameof(canonicalText));
+        }
+
+        return new(DatumType.Json, canonicalText, 0);
+    }
 
     /// <summary>The string. Like all accessors, it throws <see cref="InvalidOperationException"/> for a value of another type.</summary>
     public string AsString() => (string)Of(DatumType.String)._object!;
@@ -207,8 +225,16 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     public double AsFloat64() => BitConverter.Int64BitsToDouble(Of(DatumType.Float64)._number);
 
     /// <summary>The decimal. A <see cref="IsLongDecimal">long</see> one causes an <see cref="OverflowException"/>.</summary>
-    public decimal AsDecimal() => IsLongDecimal ? throw new OverflowException("the number has too many digits for a decimal") : new(
-        (int)Of(DatumType.Decimal)._number, (int)(_number >> 32), _more, (_scale & NegativeFlag) != 0, (byte)(_scale & ~NegativeFlag));
+    public decimal AsDecimal()
+    {
+        if (IsLongDecimal)
+        {
+            throw new OverflowException("the number has too many digits for a decimal");
+        }
+
+        return new(
+            (int)Of(DatumType.Decimal)._number, (int)(_number >> 32), _more, (_scale & NegativeFlag) != 0, (byte)(_scale & ~NegativeFlag));
+    }
 
     /// <summary>True for a decimal that ends in a zero after the point.</summary>
     public bool HasTrailingZeros => _type == DatumType.Decimal && _object switch
@@ -376,7 +402,15 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The text form (see <see cref="DatumText"/>), or <c>null</c>.</summary>
     public override string ToString() => IsNull ? "null" : DatumText.Format(this);
 
-    private Datum Of(DatumType type) => _type == type ? this : throw WrongType(_type, type);
+    private Datum Of(DatumType type)
+    {
+        if (_type != type)
+        {
+            throw WrongType(_type, type);
+        }
+
+        return this;
+    }
 
     private static InvalidOperationException WrongType(DatumType actual, DatumType asked) =>
         new($"the value has type {actual}, not {asked}");

@@ -15,8 +15,15 @@ public static class DatumJson
     public const int DepthMax = 64;
 
     /// <summary>Returns the canonical text. Throws <see cref="ArgumentException"/> where <see cref="TryCanonicalise"/> fails.</summary>
-    public static string Canonicalise(JsonElement element) =>
-        TryCanonicalise(element, out var text, out var why) ? text : throw new ArgumentException(why, nameof(element));
+    public static string Canonicalise(JsonElement element)
+    {
+        if (!TryCanonicalise(element, out var text, out var why))
+        {
+            throw new ArgumentException(why, nameof(element));
+        }
+
+        return text;
+    }
 
     /// <summary>
     /// Gets the canonical text. Returns false, with the reason, for unpaired surrogates, a repeated member, more than

@@ -10,8 +10,15 @@ public static class DatumText
     private const int QuotedMax = 40;
 
     /// <summary>Returns the text of a value that is not null.</summary>
-    public static string Format(Datum value) =>
-        value.IsNull ? throw new ArgumentException("null has no text form", nameof(value)) : ColumnType.Of(value.Type).Format(value);
+    public static string Format(Datum value)
+    {
+        if (value.IsNull)
+        {
+            throw new ArgumentException("null has no text form", nameof(value));
+        }
+
+        return ColumnType.Of(value.Type).Format(value);
+    }
 
     /// <summary>Reads the text of a value of the given type. If it returns false, <paramref name="why"/> says what was expected.</summary>
     public static bool TryParse(DatumType type, ReadOnlySpan<char> text, out Datum value, out string why) =>

@@ -72,11 +72,7 @@ public static class EscapedBytes
         for (int position = 0, zeros = 0; ; zeros++)
         {
             var zero = source[position..].IndexOf(Escape);
-            if (zero < 0 || position + zero + 1 >= source.Length)
-            {
-                throw new CodecException("bytes in a key have no end marker");
-            }
-
+            CodecException.ThrowIf(zero < 0 || position + zero + 1 >= source.Length, "bytes in a key have no end marker");
             position += zero + 2;
             switch (source[position - 1])
             {

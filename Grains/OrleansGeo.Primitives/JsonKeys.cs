@@ -131,14 +131,15 @@ internal static class JsonKeys
         string? previous = null;
         for (var tag = TakeByte(ref source); tag != EndOfList; tag = TakeByte(ref source))
         {
-            var name = tag == TagMember
-                ? DecodeText(ref source)
-                : throw new CodecException($"a JSON member in a key begins with the unknown byte 0x{tag:x2}");
-            if (previous is not null && DatumText.CompareCodePoints(previous, name) >= 0)
+            if (tag != TagMember)
             {
-                throw new CodecException("the members of a JSON object in a key are not sorted");
+                throw new CodecException($"a JSON member in a key begins with the unknown byte 0x{tag:x2}");
             }
 
+            var name = DecodeText(ref source);
+            CodecException.ThrowIf(
+                previous is not null && DatumText.CompareCodePoints(previous, name) >= 0,
+                "the members of a JSON object in a key are not sorted");
             output.Append(previous is null ? "" : ",");
             previous = name;
             DatumJson.AppendString(output, name);

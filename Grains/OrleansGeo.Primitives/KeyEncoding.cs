@@ -76,9 +76,8 @@ public static class KeyEncoding
         var first = TakeByte(ref source);
         var count = first - UnsignedDirectMax;
         value = count <= 0 ? first : count <= 8 ? (long)ReadBigEndian(Take(ref source, count)) : -1;
-        if (value < 0 || (count > 0 && (value <= UnsignedDirectMax || ByteCount((ulong)value) != count)))
-        {
-            throw new CodecException("an id in a key is not in canonical form");
-        }
+        CodecException.ThrowIf(
+            value < 0 || (count > 0 && (value <= UnsignedDirectMax || ByteCount((ulong)value) != count)),
+            "an id in a key is not in canonical form");
     }
 }

@@ -60,30 +60,18 @@ internal static class NumberKeys
         var flip = sign < 0 ? (byte)0xFF : (byte)0;
         var exponent = DecodeExponent(ref source, flip);
         var count = source.IndexOf(flip);
-        if (count is < 1 or > DatumNumber.DigitsMax / 2)
-        {
-            throw new CodecException("a number in a key has no end, no digits, or too many");
-        }
-
+        CodecException.ThrowIf(count is < 1 or > DatumNumber.DigitsMax / 2, "a number in a key has no end, no digits, or too many");
         Span<char> digits = stackalloc char[2 * count];
         for (var i = 0; i < count; i++)
         {
             var pair = (source[i] ^ flip) - 1;
-            if (pair > 99)
-            {
-                throw new CodecException("a number in a key has a digit pair above 99");
-            }
-
+            CodecException.ThrowIf(pair > 99, "a number in a key has a digit pair above 99");
             digits[2 * i] = (char)('0' + (pair / 10));
             digits[(2 * i) + 1] = (char)('0' + (pair % 10));
         }
 
         source = source[(count + 1)..];
-        if (digits[0] == '0' || digits[^2..] is "00")
-        {
-            throw new CodecException("a number in a key is not in canonical form");
-        }
-
+        CodecException.ThrowIf(digits[0] == '0' || digits[^2..] is "00", "a number in a key is not in canonical form");
         return new(sign < 0, exponent, digits.TrimEnd('0').ToString());
     }
 
@@ -97,8 +85,8 @@ internal static class NumberKeys
 
         var exponent = (BinaryPrimitives.ReadUInt16BigEndian(Take(ref source, 2)) ^ (flip << 8 | flip)) - FarExponentBias;
         var isWithin = Math.Abs(exponent) is > NearExponentMax and <= DatumNumber.ExponentMax;
-        return isWithin && first == (exponent > 0 ? FarPositive : FarNegative)
-            ? exponent
-            : throw new CodecException("the exponent of a number in a key is not in canonical form");
+        CodecException.ThrowIf(
+            !isWithin || first != (exponent > 0 ? FarPositive : FarNegative), "the exponent of a number in a key is not in canonical form");
+        return exponent;
     }
 }

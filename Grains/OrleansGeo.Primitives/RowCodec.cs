@@ -214,9 +214,8 @@ public static class RowCodec
     private static long NextId(ref CodecReader input, long previous)
     {
         var distance = input.ReadUInt64();
-        return distance < (ulong)(int.MaxValue - previous)
-            ? previous + 1 + (long)distance
-            : throw new CodecException("a column id of a row does not fit 31 bits");
+        CodecException.ThrowIf(distance >= (ulong)(int.MaxValue - previous), "a column id of a row does not fit 31 bits");
+        return previous + 1 + (long)distance;
     }
 
     private static bool TryTakeNull(ref CodecReader input, byte version)

@@ -63,7 +63,12 @@ internal sealed class StoreOperation<T>(
         public override async Task<byte[]> AnswerAsync(IGeoStore store, Func<Func<byte[]>, Task<byte[]>>? runEncoding = null)
         {
             var result = await request.CallAsync(store, options, cancellation);
-            return runEncoding is null ? operation.Encode(result, version, options) : await runEncoding(EncodingOf(result));
+            if (runEncoding is null)
+            {
+                return operation.Encode(result, version, options);
+            }
+
+            return await runEncoding(EncodingOf(result));
         }
 
         private Func<byte[]> EncodingOf(GeoResult<T> result) => () => operation.Encode(result, version, options);

@@ -18,11 +18,12 @@ internal static partial class DescriptorCodec
     public static TableInfo ReadTableInfo(ref CodecReader reader)
     {
         // A table contains its earlier states.
-        var table = RuntimeHelpers.TryEnsureSufficientExecutionStack() ? ReadTableInfoFields(ref reader)
-            : throw new CodecException("a table record has too many levels");
+        CodecException.ThrowIf(!RuntimeHelpers.TryEnsureSufficientExecutionStack(), "a table record has too many levels");
+        var table = ReadTableInfoFields(ref reader);
         var isWhole = table.ColumnIds.Length == table.Spec.Columns.Length && table.IndexStates.Length == table.Spec.Indexes.Length
             && (table.Spec.Expiry?.Column is null || table.ExpiryPosition() >= 0);
-        return isWhole ? table : throw new CodecException("the columns or indexes of a table record do not fit their ids");
+        CodecException.ThrowIf(!isWhole, "the columns or indexes of a table record do not fit their ids");
+        return table;
     }
 
     private static void Write(CodecWriter writer, ColumnSpec column) =>

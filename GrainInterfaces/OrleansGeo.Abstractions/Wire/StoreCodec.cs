@@ -63,10 +63,16 @@ internal static partial class StoreCodec
 
     public static void Write(CodecWriter writer, GeoErrorKind kind) => writer.WriteByte((byte)kind);
 
-    public static GeoErrorKind ReadGeoErrorKind(ref CodecReader reader) =>
-        (GeoErrorKind)reader.ReadByte() is var kind && Enum.IsDefined(kind)
-            ? kind
-            : throw new CodecException($"this build does not know the error kind {kind}");
+    public static GeoErrorKind ReadGeoErrorKind(ref CodecReader reader)
+    {
+        var kind = (GeoErrorKind)reader.ReadByte();
+        if (!Enum.IsDefined(kind))
+        {
+            throw new CodecException($"this build does not know the error kind {kind}");
+        }
+
+        return kind;
+    }
 
     public static void Write(CodecWriter writer, ImmutableSortedDictionary<string, string> texts) =>
         writer.WriteList<KeyValuePair<string, string>>(texts, static (writer, pair) =>
@@ -118,8 +124,12 @@ internal static partial class StoreCodec
         }
     }
 
-    public static bool ReadTrailingFlag(ref CodecReader reader) =>
-        reader.Remaining > 0 && (reader.ReadBool() ? true : throw new CodecException("a request has a stray byte"));
+    public static bool ReadTrailingFlag(ref CodecReader reader)
+    {
+        var isPresent = reader.Remaining > 0;
+        CodecException.ThrowIf(isPresent && !reader.ReadBool(), "a request has a stray byte");
+        return isPresent;
+    }
 
     public static void WriteLastTableChange(CodecWriter writer, TableChange change) =>
         WriteLast(writer, change, Write, change.AddColumns.Any(NewerDefinitions.HasFields));
@@ -190,13 +200,21 @@ internal static partial class StoreCodec
 
     public static void WriteOneIndex(CodecWriter writer, IndexSpec index) => writer.WriteList(ImmutableArray.Create(index), Write);
 
-    public static IndexSpec ReadOneIndex(ref CodecReader reader) =>
-        reader.ReadList(ReadIndexSpec) is [var index] ? index : throw new CodecException("an operation must add exactly one index");
+    public static IndexSpec ReadOneIndex(ref CodecReader reader)
+    {
+        var indexes = reader.ReadList(ReadIndexSpec);
+        CodecException.ThrowIf(indexes.Length != 1, "an operation must add exactly one index");
+        return indexes[0];
+    }
 
     public static void WriteOneSuperRegion(CodecWriter writer, SuperRegion group) => writer.WriteList(ImmutableArray.Create(group), Write);
 
-    public static SuperRegion ReadOneSuperRegion(ref CodecReader reader) =>
-        reader.ReadList(ReadSuperRegion) is [var group] ? group : throw new CodecException("a change must set exactly one super region");
+    public static SuperRegion ReadOneSuperRegion(ref CodecReader reader)
+    {
+        var groups = reader.ReadList(ReadSuperRegion);
+        CodecException.ThrowIf(groups.Length != 1, "a change must set exactly one super region");
+        return groups[0];
+    }
 
     public static void WriteFields(CodecWriter writer, TableLocality.RegionalByRow byRow)
     {
@@ -341,9 +359,13 @@ internal static partial class StoreCodec
         var (id, kind, database) = (reader.ReadString(), reader.ReadString(), reader.ReadString());
         var (table, what, state) = (reader.ReadOptionalString(), reader.ReadString(), reader.ReadByte());
         var known = (OperationState)(state & ~(WithLosses | WithProgress));
+        if (!Enum.IsDefined(known))
+        {
+            throw new CodecException($"this build does not know the operation state {state}");
+        }
+
         var operation = new OperationInfo(
-            id, kind, database, table, what,
-            Enum.IsDefined(known) ? known : throw new CodecException($"this build does not know the operation state {state}"),
+            id, kind, database, table, what, known,
             reader.ReadTimestamp(), reader.ReadOptionalTimestamp(), reader.ReadInt32(), reader.ReadInt32(), reader.ReadOptionalString())
         {
             Lost = reader.ReadList(ReadLostRange),
@@ -404,14 +426,21 @@ internal static partial class StoreCodec
         var (column, number) = (reader.ReadString(), reader.ReadByte());
         if ((ScanOperator)number is ScanOperator.Or or ScanOperator.And)
         {
-            return depth < ConditionDepthMax
-                ? ScanCondition.Group((ScanOperator)number, reader.ReadList((ref r) => ReadCondition(ref r, depth + 1)))
-                : throw new CodecException($"a condition has more than {ScanCondition.DepthMax} levels");
+            if (depth >= ConditionDepthMax)
+            {
+                throw new CodecException($"a condition has more than {ScanCondition.DepthMax} levels");
+            }
+
+            return ScanCondition.Group((ScanOperator)number, reader.ReadList((ref r) => ReadCondition(ref r, depth + 1)));
         }
 
-        var comparison = (ScanOperator)(number & ~HasPath) is >= ScanOperator.Equal and <= ScanOperator.IsNotNull and var known
-            ? new ScanCondition(column, known, reader.ReadDatum())
-            : throw new CodecException($"this build does not know the operator {number}");
+        var known = (ScanOperator)(number & ~HasPath);
+        if (known is < ScanOperator.Equal or > ScanOperator.IsNotNull)
+        {
+            throw new CodecException($"this build does not know the operator {number}");
+        }
+
+        var comparison = new ScanCondition(column, known, reader.ReadDatum());
         return (number & HasPath) == 0 ? comparison : comparison.At(reader.ReadStrings());
     }
 }

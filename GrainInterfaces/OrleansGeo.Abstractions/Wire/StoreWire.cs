@@ -90,8 +90,12 @@ public static partial class StoreWire
         options = version >= WithTags ? WireTags.ReadRequest(ref reader, options, isFromNode) : options;
         var call = operation.Read(ref reader, version, options, cancellation);
         reader.ExpectEnd("a request");
-        return isFromNode || call.Request is not IRequestOfNodes ? call
-            : throw new CodecException($"only nodes send requests of number {number}");
+        if (!isFromNode && call.Request is IRequestOfNodes)
+        {
+            throw new CodecException($"only nodes send requests of number {number}");
+        }
+
+        return call;
     }
 
     internal static byte[] EncodeRequest<T>(StoreRequest<T> request, RequestOptions options)

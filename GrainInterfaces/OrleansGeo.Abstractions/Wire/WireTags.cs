@@ -139,6 +139,11 @@ internal static class WireTags
     {
         var tag = reader.ReadUInt64();
         value = reader.ReadBytes();
-        return tag % 2 == 0 ? tag : throw new CodecException($"this build does not know option {tag}, which must not be ignored");
+        if (tag % 2 != 0)
+        {
+            throw new CodecException($"this build does not know option {tag}, which must not be ignored");
+        }
+
+        return tag;
     }
 }

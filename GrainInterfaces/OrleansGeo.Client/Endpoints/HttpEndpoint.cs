@@ -54,7 +54,8 @@ internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Fun
     public async Task<TimeSpan?> ProbeAsync(CancellationToken cancellation)
     {
         var began = time.GetTimestamp();
-        return await SendAsync(_checks, RestRequest.Get("/readyz"), cancellation) is { Status: 200 } ? time.GetElapsedTime(began) : null;
+        var reply = await SendAsync(_checks, RestRequest.Get("/readyz"), cancellation);
+        return reply is { Status: 200 } ? time.GetElapsedTime(began) : null;
     }
 
     // Many requests can wait at the same time. They share one check.

@@ -37,7 +37,8 @@ public sealed record StreamGreeting(string ClusterId, string Silo, byte Channel)
     /// <exception cref="CodecException">The greeting is not valid.</exception>
     public static async Task<StreamGreeting?> ReceiveAsync(PipeReader input, CancellationToken cancellation)
     {
-        return await TakeAsync(input, cancellation).ConfigureAwait(false) is { } greeting ? Read(greeting) : null;
+        var greeting = await TakeAsync(input, cancellation).ConfigureAwait(false);
+        return greeting is null ? null : Read(greeting);
     }
 
     /// <summary>Accepts the stream of a greeting.</summary>
@@ -55,7 +56,8 @@ public sealed record StreamGreeting(string ClusterId, string Silo, byte Channel)
     /// <summary>Waits until a silo accepts the stream, and returns its name. Null if it does not.</summary>
     public static async Task<string?> AcceptedByAsync(PipeReader input, CancellationToken cancellation)
     {
-        return await TakeAsync(input, cancellation).ConfigureAwait(false) is { } acceptance ? ReadSilo(acceptance) : null;
+        var acceptance = await TakeAsync(input, cancellation).ConfigureAwait(false);
+        return acceptance is null ? null : ReadSilo(acceptance);
 
         static string ReadSilo(byte[] acceptance)
         {
@@ -88,19 +90,18 @@ public sealed record StreamGreeting(string ClusterId, string Silo, byte Channel)
 
         var length = await TakeAsync(input, 2, cancellation).ConfigureAwait(false);
         var bytes = length[0] | (length[1] << 8);
-        return bytes <= BytesMax
-            ? await TakeAsync(input, bytes, cancellation).ConfigureAwait(false)
-            : throw new CodecException($"a greeting has {bytes} bytes");
+        if (bytes > BytesMax)
+        {
+            throw new CodecException($"a greeting has {bytes} bytes");
+        }
+
+        return await TakeAsync(input, bytes, cancellation).ConfigureAwait(false);
     }
 
     private static async Task<byte[]> TakeAsync(PipeReader input, int count, CancellationToken cancellation)
     {
         var read = await input.ReadAtLeastAsync(count, cancellation).ConfigureAwait(false);
-        if (read.Buffer.Length < count)
-        {
-            throw new CodecException("the connection ended within a greeting");
-        }
-
+        CodecException.ThrowIf(read.Buffer.Length < count, "the connection ended within a greeting");
         var taken = read.Buffer.Slice(0, count).ToArray();
         input.AdvanceTo(read.Buffer.GetPosition(count));
         return taken;

@@ -24,10 +24,13 @@ internal sealed class GatewayRegions(IServiceProvider client, TimeProvider time)
         }
 
         await Task.WhenAll(gateways.Except(_known.Keys).Select(AskAsync));
-        return _known.IsEmpty
-            ? throw new OrleansException("No gateway has named its region.")
-            : _known.DistinctBy(static one => one.Key.Authority)
-                .ToDictionary(static one => one.Key.Authority, static one => one.Value, StringComparer.Ordinal);
+        if (_known.IsEmpty)
+        {
+            throw new OrleansException("No gateway has named its region.");
+        }
+
+        return _known.DistinctBy(static one => one.Key.Authority)
+            .ToDictionary(static one => one.Key.Authority, static one => one.Value, StringComparer.Ordinal);
     }
 
     private async Task AskAsync(Uri gateway)

@@ -36,10 +36,15 @@ internal static class HostConnection
         DefaultDatabase.Add(services, database);
     }
 
-    private static IServiceCollection RequireOnlyStore(IServiceCollection services) =>
-        services.Any(static service => service.ServiceType == typeof(IGeoStore))
-            ? throw new OrleansConfigurationException(OtherStore)
-            : services.AddTransient<IConfigurationValidator, OnlyStore>();
+    private static IServiceCollection RequireOnlyStore(IServiceCollection services)
+    {
+        if (services.Any(static service => service.ServiceType == typeof(IGeoStore)))
+        {
+            throw new OrleansConfigurationException(OtherStore);
+        }
+
+        return services.AddTransient<IConfigurationValidator, OnlyStore>();
+    }
 
     // A store that is registered later would be ignored.
     private sealed class OnlyStore(IServiceProvider services) : IConfigurationValidator

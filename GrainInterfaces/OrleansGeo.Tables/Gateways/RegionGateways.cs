@@ -68,9 +68,8 @@ internal sealed class RegionGateways(RegionGatewayOptions options, GatewayProbe 
             .ThenBy(region => _distances.TryGetValue(region, out var distance) ? distance.Minimum : TimeSpan.MaxValue)
             .ThenBy(static region => region, StringComparer.Ordinal)
             .ToList();
-        return await AnsweringAsync(ordered, regions) is { } chosen
-            ? new(regions[chosen], chosen)
-            : new(gateways, null);
+        var chosen = await AnsweringAsync(ordered, regions);
+        return chosen is null ? new(gateways, null) : new(regions[chosen], chosen);
     }
 
     // All regions after the first are tried concurrently. Otherwise each lost region would add its timeout.
@@ -115,7 +114,13 @@ internal sealed class RegionGateways(RegionGatewayOptions options, GatewayProbe 
     private async Task<(Uri Gateway, TimeSpan Took)?> AnyAsync(List<Uri> gateways)
     {
         var some = Some(gateways).ToList();
-        return await FirstAsync(some) ?? (some.Count < gateways.Count ? await FirstAsync(gateways.Skip(ProbesMax)) : null);
+        var first = await FirstAsync(some);
+        if (first is not null || some.Count >= gateways.Count)
+        {
+            return first;
+        }
+
+        return await FirstAsync(gateways.Skip(ProbesMax));
     }
 
     private static IEnumerable<Uri> Some(List<Uri> gateways) => gateways.Take(ProbesMax);

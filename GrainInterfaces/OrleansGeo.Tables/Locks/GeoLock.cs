@@ -72,7 +72,10 @@ public sealed class GeoLock : IAsyncDisposable
                 }
 
                 var now = Time.GetTimestamp();
-                sentAt = await TryRenewAsync(either.Token).WaitAsync(either.Token) ? now : sentAt;
+                if (await TryRenewAsync(either.Token).WaitAsync(either.Token))
+                {
+                    sentAt = now;
+                }
             }
         }
         catch (Exception failure) when (failure is OperationCanceledException or GeoException)

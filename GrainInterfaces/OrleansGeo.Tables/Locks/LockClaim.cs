@@ -22,7 +22,12 @@ internal sealed class LockClaim(GeoDatabase database, GeoTable<LockRow> table, L
         try
         {
             var write = table.PutAsync(row, options, cancellation);
-            return await GeoConditionException.TryAsync(write) ? (await write).Version : null;
+            if (!await GeoConditionException.TryAsync(write))
+            {
+                return null;
+            }
+
+            return (await write).Version;
         }
         catch (Exception failure) when (failure is GeoOutcomeUnknownException or OperationCanceledException)
         {

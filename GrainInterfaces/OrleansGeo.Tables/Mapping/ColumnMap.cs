@@ -38,7 +38,12 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
     {
         if (datum.IsNull)
         {
-            return AcceptsNull ? default! : throw Wrong("is not nullable, but the row has no value for it");
+            if (!AcceptsNull)
+            {
+                throw Wrong("is not nullable, but the row has no value for it");
+            }
+
+            return default!;
         }
 
         // A widened column returns small values in its former type.
@@ -59,8 +64,15 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
         }
     }
 
-    public override Datum WriteObject(object value) =>
-        value is TValue typed ? Write(typed) : throw Wrong($"cannot be compared with a value of the type {value.GetType().Name}");
+    public override Datum WriteObject(object value)
+    {
+        if (value is not TValue typed)
+        {
+            throw Wrong($"cannot be compared with a value of the type {value.GetType().Name}");
+        }
+
+        return Write(typed);
+    }
 
     /// <summary>
     /// Converts the value of the property to that of the column. Throws <see cref="GeoMappingException"/> if that is not possible.
@@ -69,7 +81,12 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
     {
         if (value is null)
         {
-            return AcceptsNull ? Datum.Null : throw Wrong("is null but not nullable");
+            if (!AcceptsNull)
+            {
+                throw Wrong("is null but not nullable");
+            }
+
+            return Datum.Null;
         }
 
         try

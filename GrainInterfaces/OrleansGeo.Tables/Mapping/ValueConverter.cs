@@ -94,15 +94,24 @@ internal static class ValueConverters
             return Datum.Null;
         }
 
-        return DatumJson.TryRead(DatumType.Json, element, ValueForm.Scaled, out var value, out var why)
-            ? value
-            : throw new ArgumentException(why, nameof(element));
+        if (!DatumJson.TryRead(DatumType.Json, element, ValueForm.Scaled, out var value, out var why))
+        {
+            throw new ArgumentException(why, nameof(element));
+        }
+
+        return value;
     }
 
-    private static float ToSingle(Datum datum) =>
-        (float)datum.AsFloat64() is var single && (float.IsFinite(single) || datum.IsNonFiniteNumber)
-            ? single
-            : throw new OverflowException("the value is too large for a float");
+    private static float ToSingle(Datum datum)
+    {
+        var single = (float)datum.AsFloat64();
+        if (!float.IsFinite(single) && !datum.IsNonFiniteNumber)
+        {
+            throw new OverflowException("the value is too large for a float");
+        }
+
+        return single;
+    }
 }
 
 /// <summary>
@@ -121,9 +130,15 @@ internal static class Instants
     }
 
     // A local or unspecified time means different instants on different machines.
-    public static Datum ToDatum(DateTime value) => value.Kind == DateTimeKind.Utc
-        ? ToDatum(new DateTimeOffset(value))
-        : throw new FormatException($"the kind of a DateTime must be Utc, not {value.Kind}");
+    public static Datum ToDatum(DateTime value)
+    {
+        if (value.Kind != DateTimeKind.Utc)
+        {
+            throw new FormatException($"the kind of a DateTime must be Utc, not {value.Kind}");
+        }
+
+        return ToDatum(new DateTimeOffset(value));
+    }
 
     public static DateTimeOffset FromDatum(Datum datum)
     {
@@ -158,9 +173,12 @@ internal static class EnumNames<TEnum>
     {
         // ToString returns a number for a value without a name.
         var text = value.ToString();
-        return char.IsAsciiDigit(text[0]) || text[0] == '-'
-            ? throw new FormatException($"{text} is not a member of {typeof(TEnum).Name}")
-            : Datum.FromString(text);
+        if (char.IsAsciiDigit(text[0]) || text[0] == '-')
+        {
+            throw new FormatException($"{text} is not a member of {typeof(TEnum).Name}");
+        }
+
+        return Datum.FromString(text);
     }
 
     public static TEnum FromDatum(Datum datum)
@@ -174,9 +192,12 @@ internal static class EnumNames<TEnum>
         var flags = 0L;
         foreach (var part in text.Split(", "))
         {
-            flags |= s_values.TryGetValue(part, out var flag) && typeof(TEnum).IsDefined(typeof(FlagsAttribute), false)
-                ? Convert.ToInt64(flag, CultureInfo.InvariantCulture)
-                : throw new FormatException($"{DatumText.Quote(text)} is not a member of {typeof(TEnum).Name}");
+            if (!s_values.TryGetValue(part, out var flag) || !typeof(TEnum).IsDefined(typeof(FlagsAttribute), false))
+            {
+                throw new FormatException($"{DatumText.Quote(text)} is not a member of {typeof(TEnum).Name}");
+            }
+
+            flags |= Convert.ToInt64(flag, CultureInfo.InvariantCulture);
         }
 
         return (TEnum)Enum.ToObject(typeof(TEnum), flags);

@@ -43,10 +43,17 @@ internal sealed record Operand<TRow>(Expression Source, ColumnMap Column, Immuta
         }
 
         var isJson = outer.Column.Type == DatumType.Json;
-        return isJson && JsonShapes.NameOf(outer.Type, access.Member) is { } name ? new(part, outer.Column, outer.Path.Add(name), type)
-            : !isJson && TypedIds.ValueOf(outer.Type) is { } value
-                ? new(part, ColumnMaps.Of(value, outer.Column.Column, null, outer.Column.AcceptsNull), [], type)
-            : throw Refuse(part, "is not stored");
+        if (isJson && JsonShapes.NameOf(outer.Type, access.Member) is { } name)
+        {
+            return new(part, outer.Column, outer.Path.Add(name), type);
+        }
+
+        if (!isJson && TypedIds.ValueOf(outer.Type) is { } value)
+        {
+            return new(part, ColumnMaps.Of(value, outer.Column.Column, null, outer.Column.AcceptsNull), [], type);
+        }
+
+        throw Refuse(part, "is not stored");
     }
 
     public static GeoMappingException Refuse(Expression part, string why) => new(
@@ -65,8 +72,12 @@ internal sealed record Operand<TRow>(Expression Source, ColumnMap Column, Immuta
             // JSON has floats as their shortest digits, and times as texts in several forms.
             var isExact = isNumber ? Type != typeof(float) || literal is float
                 : isEquality && (Type.IsEnum || Type == typeof(string) || Type == typeof(bool) || Type == typeof(Guid));
-            return isExact ? ConditionBuilder<TRow>.CompareJson(Column, Path, comparison, literal)
-                : throw Refuse(Source, "is stored as JSON, where only numbers are ordered, and only texts, enums and booleans are equal");
+            if (!isExact)
+            {
+                throw Refuse(Source, "is stored as JSON, where only numbers are ordered, and only texts, enums and booleans are equal");
+            }
+
+            return ConditionBuilder<TRow>.CompareJson(Column, Path, comparison, literal);
         }
 
         if (literal is double.NaN or float.NaN)

@@ -97,9 +97,17 @@ internal sealed class PredicateTranslator<TRow>
     {
         var isMirrored = UsesRow(comparison.Right);
         var (column, value) = isMirrored ? (comparison.Right, comparison.Left) : (comparison.Left, comparison.Right);
-        return OperatorOf(comparison.NodeType, isMirrored) is not { } known ? throw Operand<TRow>.Refuse(comparison, "is not a comparison")
-            : UsesRow(value) ? throw Operand<TRow>.Refuse(comparison, "compares two columns")
-            : Compare(Operand<TRow>.Of(column, _row), known, Evaluate(value), wanted);
+        if (OperatorOf(comparison.NodeType, isMirrored) is not { } known)
+        {
+            throw Operand<TRow>.Refuse(comparison, "is not a comparison");
+        }
+
+        if (UsesRow(value))
+        {
+            throw Operand<TRow>.Refuse(comparison, "compares two columns");
+        }
+
+        return Compare(Operand<TRow>.Of(column, _row), known, Evaluate(value), wanted);
     }
 
     private Term TranslateContains(MethodCallExpression call, bool wanted)

@@ -36,8 +36,13 @@ public static class GeoSql
         var read = SqlResultMap<T>.Reader;
         var (results, meta) = await SendAsync(database, SqlInterpolation.TextOf(sql), options, cancellation);
         var withRows = results.RemoveAll(static result => result.Columns.IsEmpty);
-        return withRows is [var only] ? new(read(only), meta) : throw new GeoMappingException(
-            typeof(T), null, null, $"the text was executed, but {withRows.Length} statements of it return rows instead of one");
+        if (withRows is not [var only])
+        {
+            throw new GeoMappingException(
+                typeof(T), null, null, $"the text was executed, but {withRows.Length} statements of it return rows instead of one");
+        }
+
+        return new(read(only), meta);
     }
 
     /// <summary>Executes statements, and counts the changed rows. Holes become parameters, as in <see cref="QueryAsync"/>.</summary>
@@ -80,7 +85,7 @@ public static class GeoSql
         var result = await client.RunAsync<SqlResults>(
             (store, terms, token) => store.ExecuteSqlAsync(database.Name, sql, options?.Bound ?? ReadBound.Strong, terms, token),
             database.Session, requestId, null, cancellation);
-        return result.IsOk ? (result.Value.Items, result.Meta) : throw GeoException.Of(result.Error, result.Meta, requestId);
+        return (RequestLoop.ValueOf(result, requestId).Items, result.Meta);
     }
 
     // A change of a schema waits for its job, such as the filling of an index.

@@ -77,9 +77,15 @@ internal static class SqlInterpolation
         // Without the cast, the parameter of "now() - $1" would be read as a timestamp.
         private string Cast => value switch { TimeSpan => "::interval", TimeOnly => "::time", _ => "" };
 
-        public string ToString(string? format, IFormatProvider? formatProvider) => format is null
-            ? string.Create(CultureInfo.InvariantCulture, $"${number}{Cast}")
-            : throw new FormatException($"a parameter of SQL cannot have the format '{format}'");
+        public string ToString(string? format, IFormatProvider? formatProvider)
+        {
+            if (format is not null)
+            {
+                throw new FormatException($"a parameter of SQL cannot have the format '{format}'");
+            }
+
+            return string.Create(CultureInfo.InvariantCulture, $"${number}{Cast}");
+        }
     }
 }
 

@@ -21,16 +21,26 @@ internal static class SqlResultMap<T>
         {
             var value = typeof(SqlScalar<T>).GetProperty(nameof(SqlScalar<>.Value))!;
             var map = (ColumnMap<T>)ColumnMaps.Of(value, "1", null, acceptsNull: default(T) is null);
-            return result => result.Columns is [var only] && new SqlResultValues(map, only) is var values
-                ? [.. result.Rows.Select(row => map.Read(values.Fit(row[0])))]
-                : throw new GeoMappingException(
-                    typeof(T), null, null, $"the query has {result.Columns.Length} columns, but {typeof(T).Name} takes one");
+            return result =>
+            {
+                if (result.Columns is not [var only])
+                {
+                    throw new GeoMappingException(
+                        typeof(T), null, null, $"the query has {result.Columns.Length} columns, but {typeof(T).Name} takes one");
+                }
+
+                var values = new SqlResultValues(map, only);
+                return [.. result.Rows.Select(row => map.Read(values.Fit(row[0])))];
+            };
         }
 
-        return typeof(T).IsValueType
-            ? throw new GeoMappingException(typeof(T), null, null, $"{typeof(T).Name} must be a simple type, a class or a record class")
-            : typeof(SqlResultMap).GetMethod(nameof(SqlResultMap.ReaderOfObjects))!.MakeGenericMethod(typeof(T))
-                .CreateDelegate<Func<Func<SqlResult, T[]>>>()();
+        if (typeof(T).IsValueType)
+        {
+            throw new GeoMappingException(typeof(T), null, null, $"{typeof(T).Name} must be a simple type, a class or a record class");
+        }
+
+        return typeof(SqlResultMap).GetMethod(nameof(SqlResultMap.ReaderOfObjects))!.MakeGenericMethod(typeof(T))
+            .CreateDelegate<Func<Func<SqlResult, T[]>>>()();
     }
 }
 
@@ -60,7 +70,12 @@ internal static class SqlResultMap
         var wanted = Plain(property.Column);
         int[] found =
             [.. Enumerable.Range(0, columns.Length).Where(i => Plain(columns[i].Name).Equals(wanted, StringComparison.OrdinalIgnoreCase))];
-        return found is [var only] ? only : throw property.Wrong($"needs one column of this name, but the query has {found.Length}");
+        if (found is not [var only])
+        {
+            throw property.Wrong($"needs one column of this name, but the query has {found.Length}");
+        }
+
+        return only;
 
         static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal);
     }

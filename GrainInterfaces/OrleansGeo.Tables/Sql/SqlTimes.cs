@@ -30,9 +30,11 @@ internal static partial class SqlTimes
     /// <exception cref="OverflowException">The interval is too long.</exception>
     public static TimeSpan ParseInterval(string text)
     {
-        var parts = Interval().Match(text) is { Success: true, Length: > 0 } match
-            ? match.Groups
-            : throw new FormatException("a TimeSpan needs an interval without months and years, whose length varies");
+        if (Interval().Match(text) is not { Success: true, Length: > 0, Groups: var parts })
+        {
+            throw new FormatException("a TimeSpan needs an interval without months and years, whose length varies");
+        }
+
         var clock = (Number("hours") * TimeSpan.TicksPerHour) + (Number("minutes") * TimeSpan.TicksPerMinute)
             + (Number("seconds") * TimeSpan.TicksPerSecond);
         return new((long)((Number("days") * TimeSpan.TicksPerDay) + (parts["sign"].Value == "-" ? -clock : clock)));

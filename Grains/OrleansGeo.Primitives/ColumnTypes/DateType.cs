@@ -57,9 +57,11 @@ internal sealed class DateType() : ColumnType(DatumType.Date)
         return FromDays(ReadBigEndian(Take(ref source, 3)), "in a key");
     }
 
-    private static Datum FromDays(ulong days, string place) => days <= (ulong)DateOnly.MaxValue.DayNumber
-        ? Datum.FromDate(DateOnly.FromDayNumber((int)days))
-        : days == (ulong)DateOnly.MaxValue.DayNumber + 1 ? Datum.FromInfinity(DatumType.Date, 1)
-        : days == ulong.MaxValue ? Datum.FromInfinity(DatumType.Date, -1)
-        : throw new CodecException($"a date {place} is outside its range");
+    private static Datum FromDays(ulong days, string place) => days switch
+    {
+        _ when days <= (ulong)DateOnly.MaxValue.DayNumber => Datum.FromDate(DateOnly.FromDayNumber((int)days)),
+        _ when days == (ulong)DateOnly.MaxValue.DayNumber + 1 => Datum.FromInfinity(DatumType.Date, 1),
+        ulong.MaxValue => Datum.FromInfinity(DatumType.Date, -1),
+        _ => throw new CodecException($"a date {place} is outside its range"),
+    };
 }

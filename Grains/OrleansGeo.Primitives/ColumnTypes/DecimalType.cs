@@ -87,14 +87,14 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
         if (head == LongHead)
         {
             var text = input.ReadString();
-            return TryParse(text, out var value) && (value.IsLongDecimal || value.ExtraZeros > 0) && Format(value) == text
-                ? value : throw new CodecException("a long decimal of a row is not in canonical form");
+            var isCanonical = TryParse(text, out var value) && (value.IsLongDecimal || value.ExtraZeros > 0) && Format(value) == text;
+            CodecException.ThrowIf(!isCanonical, "a long decimal of a row is not in canonical form");
+            return value;
         }
 
         var (low, high, scale) = (input.ReadUInt64(), input.ReadUInt64(), head & ~NegativeFlag);
-        return scale <= 28 && high <= uint.MaxValue
-            ? Datum.FromDecimal(new decimal((int)low, (int)(low >> 32), (int)(uint)high, (head & NegativeFlag) != 0, (byte)scale))
-            : throw new CodecException("a decimal of a row has more than 96 bits or 28 digits after the point");
+        CodecException.ThrowIf(scale > 28 || high > uint.MaxValue, "a decimal of a row has more than 96 bits or 28 digits after the point");
+        return Datum.FromDecimal(new decimal((int)low, (int)(low >> 32), (int)(uint)high, (head & NegativeFlag) != 0, (byte)scale));
     }
 
     internal override void SkipValue(ref CodecReader input)
@@ -144,9 +144,17 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
         }
 
         var number = NumberKeys.Decode(ref source, tag - TagZero);
-        return number.TryToDecimal(out var small) ? Datum.FromDecimal(small)
-            : LongOf(number, scale: 0) is { IsNull: false } value ? value
-            : throw new CodecException("a decimal in a key has too many digits");
+        if (number.TryToDecimal(out var small))
+        {
+            return Datum.FromDecimal(small);
+        }
+
+        if (LongOf(number, scale: 0) is { IsNull: false } value)
+        {
+            return value;
+        }
+
+        throw new CodecException("a decimal in a key has too many digits");
     }
 
     private static DatumNumber NumberOf(Datum value) => value.LongDecimalText is { } text && DatumNumber.TryParse(text, out var number)

@@ -59,10 +59,15 @@ internal sealed class Float64Type() : ColumnType(DatumType.Float64)
     {
         var sortable = BinaryPrimitives.ReadUInt64BigEndian(Take(ref source, 8));
         var value = Checked(BitConverter.UInt64BitsToDouble((sortable >> 63) != 0 ? sortable ^ (1UL << 63) : ~sortable));
-        return value.IsChangedByKey ? throw new CodecException("a float64 in a key is minus zero") : value;
+        CodecException.ThrowIf(value.IsChangedByKey, "a float64 in a key is minus zero");
+        return value;
     }
 
-    private static Datum Checked(double number) =>
-        Datum.FromAnyFloat64(number) is var value && value.Numbers.Number == BitConverter.DoubleToInt64Bits(number)
-            ? value : throw new CodecException("a float64 is a NaN that is not in canonical form");
+    private static Datum Checked(double number)
+    {
+        var value = Datum.FromAnyFloat64(number);
+        var isCanonical = value.Numbers.Number == BitConverter.DoubleToInt64Bits(number);
+        CodecException.ThrowIf(!isCanonical, "a float64 is a NaN that is not in canonical form");
+        return value;
+    }
 }

@@ -62,6 +62,7 @@ internal sealed class Int64Type() : ColumnType(DatumType.Int64)
 
         var value = (long)raw;
         var expected = value < 0 ? -Math.Max(1, ByteCount((ulong)~value)) : ByteCount(raw);
-        return expected == signedCount ? Datum.FromInt64(value) : throw new CodecException("an int64 in a key is not in canonical form");
+        CodecException.ThrowIf(expected != signedCount, "an int64 in a key is not in canonical form");
+        return Datum.FromInt64(value);
     }
 }

@@ -114,7 +114,12 @@ public sealed class ClientEncoding
             }
 
             var character = Ascii.IsValid(sequence[0]) ? (char)code : page.CharacterOf(code);
-            text.Append(character != '\0' ? character : throw NoEquivalent(sequence, Name, "UTF8"));
+            if (character == '\0')
+            {
+                throw NoEquivalent(sequence, Name, "UTF8");
+            }
+
+            text.Append(character);
             at += length;
         }
 
@@ -132,10 +137,17 @@ public sealed class ClientEncoding
         var bytes = output.GetSpan(page.HasPairs ? 2 * text.Length : text.Length);
         foreach (var rune in text.EnumerateRunes())
         {
-            var code = rune.IsAscii ? rune.Value
-                : rune.IsBmp && page.CodeOf((char)rune.Value) is not 0 and var found ? found
-                : replaces ? '?'
-                : throw NoEquivalent(Encoding.UTF8.GetBytes(rune.ToString()), "UTF8", Name);
+            var code = rune.IsAscii ? rune.Value : rune.IsBmp ? page.CodeOf((char)rune.Value) : 0;
+            if (code == 0 && !rune.IsAscii)
+            {
+                if (!replaces)
+                {
+                    throw NoEquivalent(Encoding.UTF8.GetBytes(rune.ToString()), "UTF8", Name);
+                }
+
+                code = '?';
+            }
+
             if (code > byte.MaxValue)
             {
                 bytes[length++] = (byte)(code >> 8);

@@ -20,15 +20,27 @@ internal sealed class BatchedReads<TRow>
 
         // A row of this region must not wait for others that are looked for in all regions. A region may also be added later.
         var isAlone = info.Spec.Locality is TableLocality.RegionalByRow && (info.Partitions.Length > 1 || _hasLeftRegion);
-        return await (isAlone ? table.GetAsync(key, ReadBound.Strong, cancellation) : _batches.CallAsync(key, cancellation));
+        if (isAlone)
+        {
+            return await table.GetAsync(key, ReadBound.Strong, cancellation);
+        }
+
+        return await _batches.CallAsync(key, cancellation);
     }
 
     private async Task ReadAllAsync(List<BatchedCall<RowKey, RowRead<TRow>>> calls)
     {
         var table = await _table.OpenAsync(CancellationToken.None);
-        var reads = calls is [var only]
-            ? [await table.GetAsync(only.Request, ReadBound.Strong)]
-            : await table.GetManyAsync(calls.Select(static call => call.Request), ReadBound.Strong);
+        ImmutableArray<RowRead<TRow>> reads;
+        if (calls is [var only])
+        {
+            reads = [await table.GetAsync(only.Request, ReadBound.Strong)];
+        }
+        else
+        {
+            reads = await table.GetManyAsync(calls.Select(static call => call.Request), ReadBound.Strong);
+        }
+
         _hasLeftRegion |= reads[0].RoundTrips > 0;
         foreach (var (call, read) in calls.Zip(reads))
         {

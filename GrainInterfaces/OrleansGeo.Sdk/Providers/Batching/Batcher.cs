@@ -105,7 +105,10 @@ internal sealed class Batcher<TRequest, TResult>(GeoClient client, int callsMax,
         var calls = all.FindAll(static call => call.IsOpen);
         try
         {
-            await (calls.Count == 0 ? Task.CompletedTask : run(calls));
+            if (calls.Count > 0)
+            {
+                await run(calls);
+            }
         }
         catch (Exception failure) when (calls.Count == 1 || GeoException.IsTransient(failure))
         {

@@ -36,8 +36,15 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
     }
 
     // Orleans names the second parameter length, but passes the last version.
-    public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length) =>
-        fromVersion == length ? [] : await log.ReadAsync(fromVersion + 1, last: length).Select(Decode).ToListAsync();
+    public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length)
+    {
+        if (fromVersion == length)
+        {
+            return [];
+        }
+
+        return await log.ReadAsync(fromVersion + 1, last: length).Select(Decode).ToListAsync();
+    }
 
     protected override void InitializeConfirmedView(TView initialstate) => (_view, _end) = (initialstate, default);
 
@@ -184,18 +191,24 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
     private RaisedEvent<TEvent> Prepare(TEvent entry, bool beginsGroup)
     {
         var data = serializer.Serialize(entry).ToArray();
-        return data.Length <= ProviderTable<EventRow>.DataBytesMax
-            ? new(log.RowOf(entry.GetType().Name, data), beginsGroup) { Entry = entry }
-            : throw new ArgumentException(
+        if (data.Length > ProviderTable<EventRow>.DataBytesMax)
+        {
+            throw new ArgumentException(
                 $"The event has {data.Length} bytes; the limit is {ProviderTable<EventRow>.DataBytesMax}.", nameof(entry));
+        }
+
+        return new(log.RowOf(entry.GetType().Name, data), beginsGroup) { Entry = entry };
     }
 
     private List<TEvent> PrepareGroup(IEnumerable<TEvent> entries)
     {
         var group = entries.Select((entry, i) => Prepare(entry, beginsGroup: i == 0)).ToList();
-        _prepared = RaisedEvent<TEvent>.FirstAppendOf(group).Count == group.Count
-            ? new(group)
-            : throw new ArgumentException("At most 1,000 events with 12 MiB can be raised together; raise them in parts.", nameof(entries));
+        if (RaisedEvent<TEvent>.FirstAppendOf(group).Count != group.Count)
+        {
+            throw new ArgumentException("At most 1,000 events with 12 MiB can be raised together; raise them in parts.", nameof(entries));
+        }
+
+        _prepared = new(group);
         return group.ConvertAll(static one => one.Entry!);
     }
 }

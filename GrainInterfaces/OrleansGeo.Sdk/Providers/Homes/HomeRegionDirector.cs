@@ -27,9 +27,12 @@ internal sealed class HomeRegionDirector(IServiceProvider host, GrainPropertiesR
     public async Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
     {
         var grain = target.GrainIdentity;
-        var home = HomeSettings.Of(properties.GetGrainProperties(grain.Type)) is { } settings
-            ? await FindHomeAsync(host, settings, grain)
-            : GrainHome.Unknown;
+        var home = GrainHome.Unknown;
+        if (HomeSettings.Of(properties.GetGrainProperties(grain.Type)) is { } settings)
+        {
+            home = await FindHomeAsync(host, settings, grain);
+        }
+
         var silos = Array.FindAll(
             context.GetCompatibleSilos(target),
             silo => home.Allowed.IsEmpty || home.Allowed.Contains(regions.Of(silo)!, StringComparer.Ordinal));

@@ -32,7 +32,12 @@ internal sealed class StateHomes(GeoClient client, ProviderTable<GrainStateRow> 
         var (table, database) = await GetLayoutAsync();
         if (table.Spec.Locality is not TableLocality.RegionalByRow byRow)
         {
-            return table.Spec.Locality is TableLocality.Global ? GrainHome.Unknown : await FindAsync(table.HomeRegion);
+            if (table.Spec.Locality is TableLocality.Global)
+            {
+                return GrainHome.Unknown;
+            }
+
+            return await FindAsync(table.HomeRegion);
         }
 
         var first = (await ScanAsync(table, byRow, grain, limit: 1, s_nearest)).Value;

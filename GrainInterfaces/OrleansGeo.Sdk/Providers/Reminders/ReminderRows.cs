@@ -52,9 +52,15 @@ internal sealed partial class ReminderRows
     public bool IsIndexed => _isIndexed;
 
     /// <summary>Returns a reminder; null if it does not exist.</summary>
-    public async Task<StoredReminder?> ReadAsync(RowKey key, CancellationToken cancellation) => IsIndexed
-        ? StoredReminder.Of(await _indexed.Reads.ReadAsync(key, cancellation))
-        : StoredReminder.Of(await Table.Reads.ReadAsync(key, cancellation));
+    public async Task<StoredReminder?> ReadAsync(RowKey key, CancellationToken cancellation)
+    {
+        if (IsIndexed)
+        {
+            return StoredReminder.Of(await _indexed.Reads.ReadAsync(key, cancellation));
+        }
+
+        return StoredReminder.Of(await Table.Reads.ReadAsync(key, cancellation));
+    }
 
     /// <summary>
     /// Returns the reminders that must be looked at before a time, and that satisfy a condition. The index has those that have ticked apart
@@ -86,9 +92,8 @@ internal sealed partial class ReminderRows
         var (key, version) = (before.Row.ToKey(), before.Version);
         var write = new ConditionalWrite<ReminderRow>(
             key, (steps, table) => steps.RequireVersion(table, key, version).Patch(table, key, patch), read => read.Version == version);
-        return await _ticks.TryWriteAsync(write, cancellation) is { } written
-            ? before with { Progress = progress, Version = written, SeenAt = written }
-            : null;
+        var result = await _ticks.TryWriteAsync(write, cancellation);
+        return result is { } written ? before with { Progress = progress, Version = written, SeenAt = written } : null;
     }
 
     /// <summary>Finds out whether the index is ready, and returns the table.</summary>
@@ -111,7 +116,10 @@ internal sealed partial class ReminderRows
         GeoException? refused = null;
         try
         {
-            await (_options.CreateTable ? AddIndexAsync(table, cancellation) : Task.CompletedTask);
+            if (_options.CreateTable)
+            {
+                await AddIndexAsync(table, cancellation);
+            }
         }
         catch (GeoException failure) when (!GeoException.IsTransient(failure))
         {

@@ -74,7 +74,11 @@ internal sealed partial class ReminderScheduler(
                 }
 
                 shares.IsAfterOutage = _failedAt is { } failed && Time.GetElapsedTime(failed) < s_outageEnd;
-                await (rows.IsIndexed ? StartDueAsync(cancellation) : Task.CompletedTask);
+                if (rows.IsIndexed)
+                {
+                    await StartDueAsync(cancellation);
+                }
+
                 (isFailing, period) = (false, rows.IsIndexed ? s_period : s_indexPeriod);
             }
             catch (Exception failure)

@@ -64,7 +64,10 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
     {
         await running.WaitAsync(s_longTick, Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await (running.IsCompleted ? Task.CompletedTask : ConfirmAsync(RowKey.Of(ReminderRow.KeyOf(rows.Service, grain), name), tick));
+        if (!running.IsCompleted)
+        {
+            await ConfirmAsync(RowKey.Of(ReminderRow.KeyOf(rows.Service, grain), name), tick);
+        }
     }).Ignore();
 
     /// <summary>Claims no further ticks, and gives those that are claimed some seconds. Other silos send the rest again.</summary>
@@ -116,7 +119,8 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
             while (reminder is not null)
             {
                 // A reminder with a short period must leave its place to others.
-                reminder = await TickAsync(reminder, isOwnShare) is { } next && (!next.IsIndexed || Running < RunningMax) ? next : null;
+                var next = await TickAsync(reminder, isOwnShare);
+                reminder = next is not null && (!next.IsIndexed || Running < RunningMax) ? next : null;
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -167,8 +171,14 @@ internal sealed partial class ReminderTicks(ReminderRows rows, ReminderShares sh
             return null;
         }
 
-        var progress = await TrySendAsync(claimed, at) ? claimed.Delivered() : claimed.Postponed(Now);
-        return claimed.IsIndexed || progress.LastTick != number ? await TryChangeAsync(claimed, progress) : null;
+        var isSent = await TrySendAsync(claimed, at);
+        var progress = isSent ? claimed.Delivered() : claimed.Postponed(Now);
+        if (!claimed.IsIndexed && progress.LastTick == number)
+        {
+            return null;
+        }
+
+        return await TryChangeAsync(claimed, progress);
     }
 
     // The sender may have postponed the tick already.

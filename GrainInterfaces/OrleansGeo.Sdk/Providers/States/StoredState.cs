@@ -92,12 +92,16 @@ internal sealed class StoredState(ProviderTable<GrainStateRow> states, string se
     public async Task DeleteAsync(StateTag expected, string requestId, CancellationToken cancellation)
     {
         var table = await states.OpenAsync(cancellation);
-        await (expected.Parts == 0
-            ? (Task)table.DeleteAsync(
-                Key, new() { Condition = Precondition.VersionIs(expected.Version), RequestId = requestId }, cancellation)
-            : states.Database.TransactAsync(
-                steps => DeleteParts(steps.RequireVersion(table, Key, expected.Version).Delete(table, Key), table, 0, expected.Parts),
-                new() { RequestId = requestId }, cancellation));
+        if (expected.Parts == 0)
+        {
+            await table.DeleteAsync(
+                Key, new() { Condition = Precondition.VersionIs(expected.Version), RequestId = requestId }, cancellation);
+            return;
+        }
+
+        await states.Database.TransactAsync(
+            steps => DeleteParts(steps.RequireVersion(table, Key, expected.Version).Delete(table, Key), table, 0, expected.Parts),
+            new() { RequestId = requestId }, cancellation);
     }
 
     private static int CountParts(GrainStateRow own) =>

@@ -47,8 +47,12 @@ internal sealed record ChangeBatch(StreamId StreamId, long Number, byte[] Change
             typeof(T).IsGenericType && typeof(T).GetGenericTypeDefinition() == typeof(RowChange<>)
                 ? typeof(T).GetMethod(nameof(RowChange<>.Of), BindingFlags.NonPublic | BindingFlags.Static)!
                     .CreateDelegate<Func<CommittedChange, T>>()
-                : static change => change is T plain ? plain : throw new InvalidOperationException(
-                    $"The changes of a table are events of the type RowChange<TRow> or CommittedChange, not {typeof(T).Name}.");
+                : static change => change switch
+                {
+                    T plain => plain,
+                    _ => throw new InvalidOperationException(
+                        $"The changes of a table are events of the type RowChange<TRow> or CommittedChange, not {typeof(T).Name}."),
+                };
     }
 }
 

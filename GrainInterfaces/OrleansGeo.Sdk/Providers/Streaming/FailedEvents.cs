@@ -96,9 +96,16 @@ internal sealed partial class FailedEvents
     }
 
     /// <summary>Returns the number of batches.</summary>
-    public async Task<long> CountAsync() => await FindAsync() is { } table
-        ? await table.CountAsync(new ScanQuery<FailedEventRow> { Index = s_resent.Name, Prefix = RowKey.Of(_service, Provider, false) })
-        : 0;
+    public async Task<long> CountAsync()
+    {
+        if (await FindAsync() is not { } table)
+        {
+            return 0;
+        }
+
+        return await table.CountAsync(
+            new ScanQuery<FailedEventRow> { Index = s_resent.Name, Prefix = RowKey.Of(_service, Provider, false) });
+    }
 
     /// <summary>Returns the oldest batches that are to be sent again, oldest first.</summary>
     public async Task<List<ResentEvent>> FindResentAsync()
@@ -112,8 +119,12 @@ internal sealed partial class FailedEvents
         var query = new ScanQuery<FailedEventRow> { Index = s_resent.Name, Prefix = RowKey.Of(_service, Provider, true), Take = ResentMax };
         await foreach (var first in table.Scan(query.Where(static row => row.Part == 0)).TakeWhile(_ => bytes < ResentBytesMax))
         {
-            var rows = first.Data.Length < PartBytes ? [first]
-                : await table.Scan(new() { Prefix = RowKey.Of(_service, Provider, first.Sequence, first.Id) }).ToListAsync();
+            List<FailedEventRow> rows = [first];
+            if (first.Data.Length >= PartBytes)
+            {
+                rows = await table.Scan(new() { Prefix = RowKey.Of(_service, Provider, first.Sequence, first.Id) }).ToListAsync();
+            }
+
             found.Add(new([.. rows.SelectMany(static row => row.Data)], rows.ConvertAll(static row => row.ToKey())));
             bytes += found[^1].Data.Length;
         }
@@ -161,7 +172,12 @@ internal sealed partial class FailedEvents
     private async Task<GeoTable<FailedEventRow>?> FindAsync()
     {
         _exists = _exists || await _table.Database.Table<FailedEventRow>(Table).FindAsync(CancellationToken.None) is not null;
-        return _exists ? await _table.OpenAsync(CancellationToken.None) : null;
+        if (!_exists)
+        {
+            return null;
+        }
+
+        return await _table.OpenAsync(CancellationToken.None);
     }
 
     private async Task CreateAsync() =>
