@@ -150,10 +150,20 @@ internal sealed class TableGuess
     private DatumType TypeOf(int at, bool isKey) => _givenTypes[at].LastOrDefault(_fields[at].Guess.TypeFor(isKey));
 
     // Options can use the name in the file or in the table.
-    private int Find(string option, string column) =>
-        _fields.FindIndex(field => field.Source == column) is >= 0 and var exact ? exact
-        : _names.Find(column) is >= 0 and var at ? at
-        : throw _options.Wrong(option, $"the file has the columns {string.Join(", ", _fields.Select(static field => field.Name))}");
+    private int Find(string option, string column)
+    {
+        if (_fields.FindIndex(field => field.Source == column) is >= 0 and var exact)
+        {
+            return exact;
+        }
+
+        if (_names.Find(column) is >= 0 and var at)
+        {
+            return at;
+        }
+
+        throw _options.Wrong(option, $"the file has the columns {string.Join(", ", _fields.Select(static field => field.Name))}");
+    }
 
     private sealed record Field(string Source, string Name, TypeGuess Guess);
 }

@@ -93,7 +93,12 @@ public static class GeoConsole
     private static async Task<IResult> ShellAsync(HttpContext http)
     {
         var services = http.RequestServices;
-        var signIn = services.GetService<IConsoleSignIn>() is { } provider ? await provider.FindAsync(http.RequestAborted) : null;
+        ConsoleSignIn? signIn = null;
+        if (services.GetService<IConsoleSignIn>() is { } provider)
+        {
+            signIn = await provider.FindAsync(http.RequestAborted);
+        }
+
         http.Response.Headers.ContentSecurityPolicy =
             signIn is null ? Policy : $"{Policy}; connect-src 'self' {signIn.Token.GetLeftPart(UriPartial.Authority)}";
         http.Response.Headers.CacheControl = "no-cache";

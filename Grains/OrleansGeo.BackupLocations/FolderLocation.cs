@@ -111,9 +111,12 @@ internal sealed class FolderLocation(string root) : IBackupLocation
 
         try
         {
-            return Directory.Exists(_root)
-                ? work(Path.Combine(_root, path))
-                : throw new BackupLocationException($"the folder {_root} does not exist", isPermanent: true);
+            if (!Directory.Exists(_root))
+            {
+                throw new BackupLocationException($"the folder {_root} does not exist", isPermanent: true);
+            }
+
+            return work(Path.Combine(_root, path));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or StorageUnavailableException)
         {

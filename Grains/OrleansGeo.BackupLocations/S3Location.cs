@@ -135,7 +135,12 @@ internal sealed class S3Location(S3Address address, TimeProvider time) : IBackup
 
     private async Task<AWSCredentials> ReadKeysAsync(CancellationToken cancellation)
     {
-        var text = File.Exists(address.KeysFile) ? await File.ReadAllTextAsync(address.KeysFile, cancellation) : string.Empty;
+        var text = "";
+        if (File.Exists(address.KeysFile))
+        {
+            text = await File.ReadAllTextAsync(address.KeysFile, cancellation);
+        }
+
         return text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) switch
         {
             [var id, var secret] => new BasicAWSCredentials(id, secret),

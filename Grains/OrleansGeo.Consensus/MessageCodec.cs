@@ -188,8 +188,11 @@ internal static class MessageCodec
         Term term = new(reader.ReadInt64());
         LogIndex index = new(reader.ReadInt64());
         var kind = (EntryKind)reader.ReadByte();
-        return kind is >= EntryKind.LeaderStart and <= EntryKind.Configuration
-            ? new(term, index, kind, reader.ReadBytes().ToArray())
-            : throw new CodecException($"a log entry of unknown kind {(byte)kind}");
+        if (kind is < EntryKind.LeaderStart or > EntryKind.Configuration)
+        {
+            throw new CodecException($"a log entry of unknown kind {(byte)kind}");
+        }
+
+        return new(term, index, kind, reader.ReadBytes().ToArray());
     }
 }

@@ -100,6 +100,11 @@ internal abstract class SortedRunWriter(long id, byte[] start, byte[] end) : ISo
     private void Leave(State expected)
     {
         ObjectDisposedException.ThrowIf(_state == State.Disposed, this);
-        _state = _state == expected ? State.Broken : throw new InvalidOperationException($"The run is {_state}, not {expected}.");
+        if (_state != expected)
+        {
+            throw new InvalidOperationException($"The run is {_state}, not {expected}.");
+        }
+
+        _state = State.Broken;
     }
 }

@@ -23,11 +23,16 @@ public sealed class MajorityMembershipTable(MembershipRegister register, IOption
     public Task InitializeMembershipTable(bool tryInitTableVersion) => ReadAsync();
 
     /// <summary>Removes all silos of this cluster. Changes that are based on earlier reads then fail.</summary>
-    public Task DeleteMembershipTableEntries(string clusterId) =>
-        clusterId == cluster.Value.ClusterId
-            ? ChangeAsync(static table => table.Cleared())
-            : throw new ArgumentException(
+    public Task DeleteMembershipTableEntries(string clusterId)
+    {
+        if (clusterId != cluster.Value.ClusterId)
+        {
+            throw new ArgumentException(
                 $"this is the membership of cluster {cluster.Value.ClusterId}, not of {clusterId}", nameof(clusterId));
+        }
+
+        return ChangeAsync(static table => table.Cleared());
+    }
 
     /// <summary>Removes silos that are dead and have shown no sign of life since a date.</summary>
     public Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate) =>

@@ -85,7 +85,15 @@ public sealed partial class MembershipRegister : IAsyncDisposable
     // The seed must be truly random: two instances of a proposer with the same identity could mistake each other's ballots for their own.
     private static ulong RandomSeed() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-    private static MembershipTable TableOf(TableOutcome read) => read is TableOutcome.Done done ? done.Table : throw Failed(read);
+    private static MembershipTable TableOf(TableOutcome read)
+    {
+        if (read is not TableOutcome.Done done)
+        {
+            throw Failed(read);
+        }
+
+        return done.Table;
+    }
 
     private static MembershipUnavailableException Failed(TableOutcome outcome) => outcome switch
     {

@@ -72,7 +72,8 @@ internal sealed class PostgresGrainStorage(AdoNetGrainStorage inner, AdoNetGrain
     {
         await using var command = source.CreateCommand(Query);
         await using var rows = await command.ExecuteReaderAsync(cancellation);
-        return await rows.ReadAsync(cancellation) && rows.GetBoolean(0) ? (true, rows.GetBoolean(1)) : (false, false);
+        var exists = await rows.ReadAsync(cancellation) && rows.GetBoolean(0);
+        return (exists, exists && rows.GetBoolean(1));
     }
 
     private string NameOf(string stateName, GrainId grainId) =>

@@ -62,7 +62,8 @@ public sealed class DemoClient : IDisposable
     internal async Task<RestReply?> FindAsync(Uri node, string row, CancellationToken stop)
     {
         var request = RequestOf(HttpMethod.Get, row, null, s_attemptTimeout, []);
-        return await RepeatAsync(node, request, static reply => reply.Status == 404, stop) is { Status: not 404 } found ? found : null;
+        var found = await RepeatAsync(node, request, static reply => reply.Status == 404, stop);
+        return found.Status == 404 ? null : found;
     }
 
     /// <summary>Creates an object unless it exists.</summary>
@@ -78,7 +79,12 @@ public sealed class DemoClient : IDisposable
     private async Task<RestReply> RepeatAsync(Uri node, RestRequest request, Func<RestReply, bool> isExpected, CancellationToken stop)
     {
         var last = await request.RepeatAsync(s_policy, one => _client.SendAsync(node, one, stop), ErrorOf, stop);
-        return isExpected(last) || (last.Error is null && !last.FailedWrites.Any()) ? last : throw new DemoFailedException($"{last}");
+        if (!isExpected(last) && (last.Error is not null || last.FailedWrites.Any()))
+        {
+            throw new DemoFailedException($"{last}");
+        }
+
+        return last;
 
         // The scripts name only objects that exist. A node that does not know one yet will know it soon.
         GeoError? ErrorOf(RestReply reply) => isExpected(reply) ? null

@@ -173,7 +173,8 @@ public static class DemoCommand
 
         if (options.Script is not null)
         {
-            return await Scripts.RunAsync(options.Script, host, output, stop) ? Done : Failed;
+            var hasPassed = await Scripts.RunAsync(options.Script, host, output, stop);
+            return hasPassed ? Done : Failed;
         }
 
         await Task.Delay(Timeout.Infinite, stop);
@@ -187,7 +188,8 @@ public static class DemoCommand
         try
         {
             var began = Stopwatch.GetTimestamp();
-            output.Line(await Movr.EnsureAsync(host, client, stop)
+            var isCreated = await Movr.EnsureAsync(host, client, stop);
+            output.Line(isCreated
                 ? $"The example database movr was created and filled in {Stopwatch.GetElapsedTime(began).TotalSeconds:F1} s."
                 : "The example database movr exists already.");
         }

@@ -192,10 +192,10 @@ public sealed class PacedLoop(DemoClient client, OutageNode node, string path, s
         (string, string)[] headers = [("Idempotency-Key", $"{_run}-{number}"), ("Geo-Region", node.Region)];
         for (var retries = 0; ; retries++)
         {
-            var reply = writes
-                ? await client.SendAsync(HttpMethod.Put, node.Address, PathOf(row), $$"""{"n":{{number}}}""", s_timeout, stop, headers)
-                : await client.SendAsync(HttpMethod.Get, node.Address, PathOf(row), null, s_timeout, stop);
-
+            var sending = writes
+                ? client.SendAsync(HttpMethod.Put, node.Address, PathOf(row), $$"""{"n":{{number}}}""", s_timeout, stop, headers)
+                : client.SendAsync(HttpMethod.Get, node.Address, PathOf(row), null, s_timeout, stop);
+            var reply = await sending;
             if (reply.Kind == ReplyKind.Acknowledged)
             {
                 _written[row] = number;

@@ -73,7 +73,12 @@ internal static class ClusterDatabases
         var wrong = clustering.Length < 2
             ? [$"--clustering is required: at least three databases, each as {Form}."]
             : Wrong(clustering).ToArray();
-        return wrong.Length == 0 ? clustering : throw new SiloRefusedException(wrong);
+        if (wrong.Length > 0)
+        {
+            throw new SiloRefusedException(wrong);
+        }
+
+        return clustering;
     }
 
     /// <summary>Creates the tables and statements in a cluster's only database. Can be repeated safely.</summary>

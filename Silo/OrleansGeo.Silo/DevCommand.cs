@@ -62,9 +62,12 @@ internal static class DevCommand
     /// <exception cref="NodeRefusedException">The folder or a value cannot be used; nothing was written.</exception>
     internal static SiloSettings Prepare(SiloSettings ports, string folder, string? region)
     {
-        folder = string.IsNullOrWhiteSpace(folder)
-            ? throw new SiloRefusedException("--data must name a folder.")
-            : Path.GetFullPath(folder);
+        if (string.IsNullOrWhiteSpace(folder))
+        {
+            throw new SiloRefusedException("--data must name a folder.");
+        }
+
+        folder = Path.GetFullPath(folder);
         var file = Path.Combine(folder, "dev.cluster");
         var isNew = !File.Exists(file);
 

@@ -129,9 +129,12 @@ internal static class InitCommand
         }
 
         var cluster = ClusterFile.Read(path);
-        return id is null || id == cluster.ClusterId
-            ? cluster
-            : throw new SiloRefusedException($"The cluster file {path} belongs to cluster {cluster.ClusterId}, not to {id}.");
+        if (id is not null && id != cluster.ClusterId)
+        {
+            throw new SiloRefusedException($"The cluster file {path} belongs to cluster {cluster.ClusterId}, not to {id}.");
+        }
+
+        return cluster;
     }
 
     /// <summary>Parses one value of --seed.</summary>
@@ -140,8 +143,11 @@ internal static class InitCommand
         var named = text.Split('=', 2);
         var placed = named.Length == 2 ? named[1].Split('@', 2) : [];
         var labels = placed.Length > 0 ? placed[0].Split('/') : [];
-        return labels.Length == 2
-            ? new(position + 1, named[0], labels[0], labels[1], placed.Length == 2 ? placed[1] : null)
-            : throw new SiloRefusedException($"--seed {text} is not NAME=REGION/ZONE or NAME=REGION/ZONE@HTTP-ADDRESS.");
+        if (labels.Length != 2)
+        {
+            throw new SiloRefusedException($"--seed {text} is not NAME=REGION/ZONE or NAME=REGION/ZONE@HTTP-ADDRESS.");
+        }
+
+        return new(position + 1, named[0], labels[0], labels[1], placed.Length == 2 ? placed[1] : null);
     }
 }

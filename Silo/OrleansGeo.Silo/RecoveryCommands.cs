@@ -53,9 +53,12 @@ internal static class RecoveryCommands
             try
             {
                 // Every RocksDB has this file. Opening another directory would create a store in it.
-                using var storage = File.Exists(Path.Combine(folder, "CURRENT"))
-                    ? NodeStorage.Open(folder)
-                    : throw new SiloRefusedException($"The directory {folder} has no data of a node.");
+                if (!File.Exists(Path.Combine(folder, "CURRENT")))
+                {
+                    throw new SiloRefusedException($"The directory {folder} has no data of a node.");
+                }
+
+                using var storage = NodeStorage.Open(folder);
                 await run(parsed, storage, node);
             }
             catch (RecoveryRefusedException refused)
@@ -75,7 +78,12 @@ internal static class RecoveryCommands
     {
         try
         {
-            return await (path == "-" ? Console.In.ReadToEndAsync() : File.ReadAllTextAsync(path));
+            if (path == "-")
+            {
+                return await Console.In.ReadToEndAsync();
+            }
+
+            return await File.ReadAllTextAsync(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -15,9 +15,15 @@ internal sealed class CodecSource(INamedTypeSymbol codec, FieldCodings fields)
         }
         """;
 
-    private static List<object> NumbersOf(INamedTypeSymbol type) => type.Attribute("Encoded")?.Values() is { Count: > 0 } numbers
-        ? numbers
-        : throw new DeclarationException(type, $"{type} needs [Encoded] with the number of its case");
+    private static List<object> NumbersOf(INamedTypeSymbol type)
+    {
+        if (type.Attribute("Encoded")?.Values() is not { Count: > 0 } numbers)
+        {
+            throw new DeclarationException(type, $"{type} needs [Encoded] with the number of its case");
+        }
+
+        return numbers;
+    }
 
     private string OfFields(INamedTypeSymbol type)
     {

@@ -45,9 +45,14 @@ app.MapGet("/products", shop.ListProductsAsync);
 app.MapPost("/customers/{customer}", (string customer, string name) => shop.RegisterAsync(customer, name));
 app.MapPut("/carts/{customer}", (string customer, [FromQuery] string[] item) => shop.FillCartAsync(customer, item));
 app.MapPost("/orders/{customer}", (string customer, HttpContext http) => InSessionAsync(http, async session =>
-    await shop.OrderAsync(customer, session) is { } order
-        ? Results.Ok(order)
-        : Results.Problem("Nothing was ordered: the cart is empty or has changed, or a product is sold out.", statusCode: 409)));
+{
+    if (await shop.OrderAsync(customer, session) is { } order)
+    {
+        return Results.Ok(order);
+    }
+
+    return Results.Problem("Nothing was ordered: the cart is empty or has changed, or a product is sold out.", statusCode: 409);
+}));
 app.MapGet("/orders/{customer}", (string customer, HttpContext http) =>
     InSessionAsync(http, session => shop.ListOrdersAsync(customer, session)));
 await app.RunAsync();

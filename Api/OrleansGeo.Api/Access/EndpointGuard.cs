@@ -48,8 +48,13 @@ internal sealed class EndpointGuard(CallerUsage usage, NodeMemory memory, HostNa
 
     private async Task InvokeAsync(HttpContext http, EndpointRight? needed, RequestDelegate next)
     {
-        // The framework authenticates a request once and keeps the result, so the key is not hashed again.
-        var caller = _hasKeys ? (await http.AuthenticateAsync(ApiKeyAuthentication.SchemeName)).Principal : null;
+        ClaimsPrincipal? caller = null;
+        if (_hasKeys)
+        {
+            // The framework authenticates a request once and keeps the result, so the key is not hashed again.
+            caller = (await http.AuthenticateAsync(ApiKeyAuthentication.SchemeName)).Principal;
+        }
+
         var key = (caller?.Identity as CallerIdentity)?.Credential;
         if (needed is not null && !await IsAllowedAsync(http, needed, caller, key))
         {

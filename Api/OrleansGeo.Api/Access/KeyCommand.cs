@@ -70,7 +70,12 @@ internal static class KeyCommand
         var now = TimeProvider.System.GetUtcNow();
         var end = KeyExpiry.Parse(expires, now)
             ?? throw new UnusableFileException($"--expires {expires} is invalid; it must be {KeyExpiry.Forms}.");
-        return end > now ? end : throw new UnusableFileException($"--expires {expires} is not in the future.");
+        if (end <= now)
+        {
+            throw new UnusableFileException($"--expires {expires} is not in the future.");
+        }
+
+        return end;
     }
 
     private static (ApiKey Key, string Text) New(
@@ -84,9 +89,12 @@ internal static class KeyCommand
         var grants = new List<Grant>();
         foreach (var text in grantTexts.SelectMany(static texts => texts.Split(',')))
         {
-            grants.Add(Grant.TryParse(text, out var grant)
-                ? grant
-                : throw new UnusableFileException($"--grant {text} is invalid; it must be {Grant.Forms}."));
+            if (!Grant.TryParse(text, out var grant))
+            {
+                throw new UnusableFileException($"--grant {text} is invalid; it must be {Grant.Forms}.");
+            }
+
+            grants.Add(grant);
         }
 
         var limits = KeyLimits.None;

@@ -84,7 +84,11 @@ internal sealed class ChangeStream(
         {
             hasUnresolved |= !page.Changes.IsEmpty;
             var isLast = page.Resolved >= until && page.Resolved > HlcTimestamp.Zero;
-            await SendAsync(http, page.Changes.IsEmpty ? [] : await events.Changes(page, time).TakeAsync(http.RequestAborted), time);
+            if (!page.Changes.IsEmpty)
+            {
+                await SendAsync(http, await events.Changes(page, time).TakeAsync(http.RequestAborted), time);
+            }
+
             if (isLast || (hasUnresolved && page.Resolved > resolved) || time.GetElapsedTime(sentAt) >= s_quietTime)
             {
                 events.WriteResolved(http.Response.BodyWriter, page);
@@ -98,8 +102,7 @@ internal sealed class ChangeStream(
                 return;
             }
 
-            var next = stopping.IsCancellationRequested ? new(null, s_stopping, first.Meta)
-                : await store.ReadChangesAsync(feed with { Start = new ChangeStart.After(page.Cursor) }, options, http.RequestAborted);
+            var next = await ReadNextAsync(page, http, stopping);
             var problem = !ApiKeyAuthentication.IsStillAllowed(http) ? s_revoked
                 : ApiKeyAuthentication.Expiry(http) ?? (held.Replace(next) is { } error ? new GeoProblem(error) : null);
             if (problem is not null)
@@ -112,6 +115,11 @@ internal sealed class ChangeStream(
             page = next.Value!;
         }
     }
+
+    private Task<GeoResult<ChangePage>> ReadNextAsync(ChangePage page, HttpContext http, CancellationToken stopping) =>
+        stopping.IsCancellationRequested
+            ? Task.FromResult(new GeoResult<ChangePage>(null, s_stopping, first.Meta))
+            : store.ReadChangesAsync(feed with { Start = new ChangeStart.After(page.Cursor) }, options, http.RequestAborted);
 
     // The last part is left in the buffer, so that it can leave together with the next event.
     private static async Task SendAsync(HttpContext http, List<byte[]> parts, TimeProvider time)

@@ -65,7 +65,12 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         try
         {
             var error = (await SendAsync(new("BEGIN ISOLATION LEVEL READ COMMITTED", [], []))).Error ?? await CopyAsync(file);
-            return error is null ? await CommitAsync() : Unwritten(error);
+            if (error is not null)
+            {
+                return Unwritten(error);
+            }
+
+            return await CommitAsync();
         }
         finally
         {
@@ -138,7 +143,13 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
             _sent = SendPieceAsync(piece, hasMore: true);
         }
 
-        return await AwaitPieceAsync() ?? (_pieces == 0 ? null : await EndCopyAsync());
+        var failure = await AwaitPieceAsync();
+        if (failure is not null || _pieces == 0)
+        {
+            return failure;
+        }
+
+        return await EndCopyAsync();
     }
 
     private Task<GeoError?> EndCopyAsync()

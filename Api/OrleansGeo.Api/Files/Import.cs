@@ -50,13 +50,17 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             }
 
             var found = await store.GetTableAsync(name, ReadBound.Strong, _request.Options, http.RequestAborted);
-            if ((found.IsOk ? null : await RefuseNewTableAsync(found, options)) is { } refused)
+            if (!found.IsOk && await RefuseNewTableAsync(found, options) is { } refused)
             {
                 return refused;
             }
 
-            return IsAtomic && AtomicImportRun.RefusalOf(_request, found.Value) is { } unfit ? new GeoProblem(unfit)
-                : await upload.ReceiveAsync() ?? await RunAsync(upload, found, options);
+            if (IsAtomic && AtomicImportRun.RefusalOf(_request, found.Value) is { } unfit)
+            {
+                return new GeoProblem(unfit);
+            }
+
+            return await upload.ReceiveAsync() ?? await RunAsync(upload, found, options);
         }
         catch (FileRefusedException refusal)
         {
@@ -139,11 +143,23 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             return await report.PreviewAsync();
         }
 
-        var stop = IsAtomic
-            ? await AdvanceSequencesAsync(file, options, report)
-                ?? await new AtomicImportRun(http, store, table.Value!, report).WriteAsync(file)
-            : await WriteBatchesAsync(file, options, report, IdentityOf(upload, table.Value!));
-        return stop is null ? await report.EndAsync() : await report.StopAsync(stop);
+        GeoError? stop;
+        if (IsAtomic)
+        {
+            stop = await AdvanceSequencesAsync(file, options, report)
+                ?? await new AtomicImportRun(http, store, table.Value!, report).WriteAsync(file);
+        }
+        else
+        {
+            stop = await WriteBatchesAsync(file, options, report, IdentityOf(upload, table.Value!));
+        }
+
+        if (stop is null)
+        {
+            return await report.EndAsync();
+        }
+
+        return await report.StopAsync(stop);
     }
 
     private async Task<GeoError?> WriteBatchesAsync(RowFile file, ImportOptions options, ImportReport report, string identity)

@@ -54,7 +54,12 @@ internal sealed class Upload(HttpContext http) : IAsyncDisposable
         await using var plain = http.RequestServices.GetRequiredService<IRequestDecompressionProvider>().GetDecompressionStream(http);
         try
         {
-            return plain is not null ? await CopyAsync(plain) : JsonBody.UnsupportedEncoding(encoding);
+            if (plain is null)
+            {
+                return JsonBody.UnsupportedEncoding(encoding);
+            }
+
+            return await CopyAsync(plain);
         }
         catch (Exception why) when (why is InvalidDataException or InvalidOperationException or ZstdException or EndOfStreamException)
         {

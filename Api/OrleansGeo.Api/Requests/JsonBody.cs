@@ -53,7 +53,12 @@ internal sealed class JsonBody(JsonDocument? document, GeoProblem? problem = nul
 
         var members = new JsonMembers(body.Root);
         var request = read(members);
-        return members.Finish() is { } error ? new GeoProblem(error) : await execute(request);
+        if (members.Finish() is { } error)
+        {
+            return new GeoProblem(error);
+        }
+
+        return await execute(request);
     }
 
     /// <summary>Reads the body. The size limit applies to the bytes as sent and to the decompressed bytes.</summary>
@@ -146,10 +151,11 @@ internal sealed class JsonBody(JsonDocument? document, GeoProblem? problem = nul
         }
     }
 
-    private static async ValueTask<JsonBody> ReadAsync(HttpContext http, long bytesMax, bool allowEmpty) =>
-        await ReadBytesAsync(http, bytesMax) is { } bytes
-            ? Parse(bytes, allowEmpty)
-            : Refused(Refusal.BodyTooLarge(bytesMax));
+    private static async ValueTask<JsonBody> ReadAsync(HttpContext http, long bytesMax, bool allowEmpty)
+    {
+        var body = await ReadBytesAsync(http, bytesMax);
+        return body is { } bytes ? Parse(bytes, allowEmpty) : Refused(Refusal.BodyTooLarge(bytesMax));
+    }
 
     public void Dispose() => document?.Dispose();
 

@@ -105,11 +105,15 @@ internal static class AlterationEndpoints
             return await AlterAsync(new(db, table), alteration, http, store);
         }
 
-        return error is not null
-            ? new GeoProblem(error, found.Meta)
-            : Answer.Accepted(http, await (sqlType is null
-                ? store.ForbidNullAsync(new(db, table), column, http.Options(), http.RequestAborted)
-                : store.SetSqlTypeAsync(new(db, table), column, sqlType, http.Options(), http.RequestAborted)));
+        if (error is not null)
+        {
+            return new GeoProblem(error, found.Meta);
+        }
+
+        var change = sqlType is null
+            ? store.ForbidNullAsync(new(db, table), column, http.Options(), http.RequestAborted)
+            : store.SetSqlTypeAsync(new(db, table), column, sqlType, http.Options(), http.RequestAborted);
+        return Answer.Accepted(http, await change);
     }
 
     private static Task<IResult> AddCheck(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(

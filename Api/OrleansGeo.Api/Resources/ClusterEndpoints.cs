@@ -65,9 +65,12 @@ internal static class ClusterEndpoints
     private static async Task<IResult> ListNodes(HttpContext http, IGeoStore store)
     {
         var cluster = await store.GetClusterAsync(http.Options(), http.RequestAborted);
-        return cluster.IsOk
-            ? Answer.Of(await store.ListNodesAsync(http.Options(), http.RequestAborted), nodes => NodesView.Of(nodes, cluster.Value))
-            : new GeoProblem(cluster.Error, cluster.Meta);
+        if (!cluster.IsOk)
+        {
+            return new GeoProblem(cluster.Error, cluster.Meta);
+        }
+
+        return Answer.Of(await store.ListNodesAsync(http.Options(), http.RequestAborted), nodes => NodesView.Of(nodes, cluster.Value));
     }
 
     private static Delegate Change(NodeLifecycleAction action, bool isWanted) => async (string node, HttpContext http, IGeoStore store) =>

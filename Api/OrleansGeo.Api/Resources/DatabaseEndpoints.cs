@@ -47,8 +47,11 @@ internal static class DatabaseEndpoints
             return new GeoProblem(Refusal.Malformed(wrong, "bad-parameter", $"The parameter {wrong} must be true or false."));
         }
 
-        return Answer.Done(await (query["cascade"] == "true"
-            ? store.DropDatabaseWithTablesAsync(db, query["force"] == "true", http.Options(), http.RequestAborted)
-            : store.DropDatabaseAsync(db, http.Options(), http.RequestAborted)));
+        if (query["cascade"] == "true")
+        {
+            return Answer.Done(await store.DropDatabaseWithTablesAsync(db, query["force"] == "true", http.Options(), http.RequestAborted));
+        }
+
+        return Answer.Done(await store.DropDatabaseAsync(db, http.Options(), http.RequestAborted));
     }
 }

@@ -131,9 +131,15 @@ internal static class OpenTransactionEndpoints
         string db, string id, HttpContext http, IGeoStore store, string member, Func<string?, TransactionStep?> toStep) =>
         JsonBody.ExecuteAsync(
             http, members => toStep(members.Text(member)),
-            async step => step is null
-                ? new GeoProblem(Refusal.Wrong(member, "missing-member", $"'{member}' is missing."))
-                : Answer.Done(await store.StepTransactionAsync(db, id, step, http.Options(), http.RequestAborted)),
+            async step =>
+            {
+                if (step is null)
+                {
+                    return new GeoProblem(Refusal.Wrong(member, "missing-member", $"'{member}' is missing."));
+                }
+
+                return Answer.Done(await store.StepTransactionAsync(db, id, step, http.Options(), http.RequestAborted));
+            },
             allowEmpty: true);
 
     private static async Task<IResult> Commit(string db, string id, HttpContext http, IGeoStore store)

@@ -72,9 +72,12 @@ internal static class PlacementEndpoints
         string db, string flag, Func<bool, DatabaseChange> change, HttpContext http, IGeoStore store)
     {
         var value = GeoRequest.Of(http).Query[flag];
-        return value is null or "true" or "false"
-            ? await ChangeAsync(db, change(value == "true"), http, store)
-            : new GeoProblem(Refusal.Malformed(flag, "bad-parameter", $"The parameter {flag} must be true or false."));
+        if (value is not (null or "true" or "false"))
+        {
+            return new GeoProblem(Refusal.Malformed(flag, "bad-parameter", $"The parameter {flag} must be true or false."));
+        }
+
+        return await ChangeAsync(db, change(value == "true"), http, store);
     }
 
     private static Task<IResult> SetSuperRegion(string db, string superRegion, HttpContext http, IGeoStore store) =>

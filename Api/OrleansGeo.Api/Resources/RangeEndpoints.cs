@@ -42,20 +42,37 @@ internal static class RangeEndpoints
     {
         var text = GeoRequest.Of(http).Query["table"];
         var table = text is null ? null : ToTable(text);
-        return text is not null && table is null
-            ? new GeoProblem(Refusal.Malformed("table", "bad-parameter", "The parameter table must have the form DATABASE.TABLE."))
-            : await answer(table);
+        if (text is not null && table is null)
+        {
+            return new GeoProblem(Refusal.Malformed("table", "bad-parameter", "The parameter table must have the form DATABASE.TABLE."));
+        }
+
+        return await answer(table);
     }
 
-    private static async Task<IResult> Split(string id, HttpContext http, IGeoStore store) =>
-        !TryId(id, out var range, out var problem) ? problem : await JsonBody.ExecuteAsync(
+    private static async Task<IResult> Split(string id, HttpContext http, IGeoStore store)
+    {
+        if (!TryId(id, out var range, out var problem))
+        {
+            return problem;
+        }
+
+        return await JsonBody.ExecuteAsync(
             http, static members => members.Element("at"),
             at => at is { } key ? SplitAtAsync(range, key, http, store) : SplitAsync(range, null, http, store), allowEmpty: true);
+    }
 
-    private static async Task<IResult> TransferLeader(string id, HttpContext http, IGeoStore store) =>
-        !TryId(id, out var range, out var problem) ? problem : await JsonBody.ExecuteAsync(
+    private static async Task<IResult> TransferLeader(string id, HttpContext http, IGeoStore store)
+    {
+        if (!TryId(id, out var range, out var problem))
+        {
+            return problem;
+        }
+
+        return await JsonBody.ExecuteAsync(
             http, static members => members.RequiredText("node"),
             async node => Answer.Of(await store.TransferLeaderAsync(range, node, http.Options(), http.RequestAborted), RangeView.Of));
+    }
 
     private static async Task<IResult> SplitAsync(long range, ImmutableArray<Datum>? at, HttpContext http, IGeoStore store) =>
         Answer.Of(await store.SplitRangeAsync(range, at, http.Options(), http.RequestAborted), RangeView.Of);
@@ -86,9 +103,12 @@ internal static class RangeEndpoints
             return new GeoProblem(table.Error, table.Meta);
         }
 
-        return RowJson.ReadKey(at, table.Value, "at", whole: false, out var key) is { } error
-            ? new GeoProblem(error, table.Meta)
-            : await SplitAsync(range, key, http, store);
+        if (RowJson.ReadKey(at, table.Value, "at", whole: false, out var key) is { } error)
+        {
+            return new GeoProblem(error, table.Meta);
+        }
+
+        return await SplitAsync(range, key, http, store);
     }
 
     private static bool TryId(string text, out long id, [System.Diagnostics.CodeAnalysis.NotNullWhen(false)] out GeoProblem? problem)

@@ -33,12 +33,15 @@ internal static class ScanEndpoints
         // Routing ignores a trailing slash. Here it is the path of the row whose key is the empty string.
         if (RowPath.HasKey(http))
         {
-            return http.Request.QueryString.HasValue
-                ? new GeoProblem(
+            if (http.Request.QueryString.HasValue)
+            {
+                return new GeoProblem(
                     Refusal.Malformed(
                         "key", "unknown-parameter",
-                        "A request for a row accepts no query parameters. To list rows, remove the slash at the end of the path."))
-                : await RowEndpoints.Get(db, table, http, store);
+                        "A request for a row accepts no query parameters. To list rows, remove the slash at the end of the path."));
+            }
+
+            return await RowEndpoints.Get(db, table, http, store);
         }
 
         var request = GeoRequest.Of(http);
@@ -78,9 +81,12 @@ internal static class ScanEndpoints
         }
 
         var scan = Read(request.Query, found.Value, out var error);
-        return (error ?? ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where")) is { } invalid
-            ? new GeoProblem(invalid, found.Meta)
-            : await then(found, scan!);
+        if ((error ?? ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where")) is { } invalid)
+        {
+            return new GeoProblem(invalid, found.Meta);
+        }
+
+        return await then(found, scan!);
     }
 
     /// <summary>Reads the query parameters of a scan. Returns null and an error if they are invalid.</summary>

@@ -43,9 +43,17 @@ internal static class TableEndpoints
 
     private static Task<IResult> Change(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync<object>(
         http, static members => PlacementReader.IsOfPlacement(members) ? PlacementReader.Table(members) : SpecReader.Change(members),
-        async change => change is TableChange columns
-            ? Answer.Of(await store.ChangeTableAsync(new(db, table), columns, http.PatientOptions(), http.RequestAborted), TableView.Of)
-            : Answer.Accepted(http, await store.MoveTableAsync(new(db, table), (TableMove)change, http.Options(), http.RequestAborted)),
+        async change =>
+        {
+            if (change is TableChange columns)
+            {
+                return Answer.Of(
+                    await store.ChangeTableAsync(new(db, table), columns, http.PatientOptions(), http.RequestAborted), TableView.Of);
+            }
+
+            return Answer.Accepted(
+                http, await store.MoveTableAsync(new(db, table), (TableMove)change, http.Options(), http.RequestAborted));
+        },
         allowPatch: true);
 
     private static async Task<IResult> Drop(string db, string table, HttpContext http, IGeoStore store) =>

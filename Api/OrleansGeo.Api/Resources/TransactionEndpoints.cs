@@ -59,9 +59,12 @@ internal static class TransactionEndpoints
             return missing;
         }
 
-        return reader.Read(tables, out var error) is { } transaction
-            ? await then(transaction, tables, meta)
-            : new GeoProblem(error!, meta);
+        if (reader.Read(tables, out var error) is not { } transaction)
+        {
+            return new GeoProblem(error!, meta);
+        }
+
+        return await then(transaction, tables, meta);
     }
 
     /// <summary>

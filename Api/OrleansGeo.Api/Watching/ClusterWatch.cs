@@ -94,11 +94,14 @@ internal sealed class ClusterWatch(ClusterSource source, TimeProvider time) : ID
         await Task.WhenAll(cluster, nodes, ranges, survival, operations, latencies);
         var error = (await cluster).Error ?? (await nodes).Error ?? (await ranges).Error ?? (await survival).Error
             ?? (await operations).Error ?? (await latencies).Error;
-        return error is not null
-            ? (null, error)
-            : (new(
-                time.GetUtcNow(), (await cluster).Value!, (await nodes).Value!.Items, (await ranges).Value!.Items, (await survival).Value!,
-                (await operations).Value!.Items, (await latencies).Value!.Items), null);
+        if (error is not null)
+        {
+            return (null, error);
+        }
+
+        return (new(
+            time.GetUtcNow(), (await cluster).Value!, (await nodes).Value!.Items, (await ranges).Value!.Items, (await survival).Value!,
+            (await operations).Value!.Items, (await latencies).Value!.Items), null);
     }
 
     private sealed record Seen(ImmutableArray<ClusterEvent> Latest, long Count);

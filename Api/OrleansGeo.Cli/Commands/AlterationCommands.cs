@@ -55,16 +55,24 @@ internal static class AlterationCommands
                 throw CommandFailedException.Usage("give exactly one of --name, --type, --default, --no-default, --nullable, --required");
             }
 
-            Datum? chosen = session.Get(value) is { } text ? await DefaultAsync(session, session.Get(table), session.Get(column), text)
-                : session.Get(none) ? Datum.Null
-                : null;
+            var chosen = session.Get(none) ? Datum.Null : (Datum?)null;
+            if (session.Get(value) is { } text)
+            {
+                chosen = await DefaultAsync(session, session.Get(table), session.Get(column), text);
+            }
+
             var json = JsonText.Object(
                 ("name", session.Get(name)), ("type", session.Get(type)), ("default", chosen),
                 ("nullable", session.Get(nullable) || session.Get(required) ? session.Get(nullable) : null));
             var change = RestRequest.Patch(session.Get(table).Path("columns", session.Get(column)), json);
-            await (session.Get(required)
-                ? OperationCommands.BeginAsync(session, change, wait)
-                : session.AnswerAsync(change, TableCommands.Print));
+            if (session.Get(required))
+            {
+                await OperationCommands.BeginAsync(session, change, wait);
+            }
+            else
+            {
+                await session.AnswerAsync(change, TableCommands.Print);
+            }
         }, table, column, name, type, value, none, nullable, required, wait);
     }
 

@@ -138,9 +138,15 @@ internal static class BackupCommands
     {
         return session.Get(option) is [_, ..] pairs ? JsonText.Object(Array.ConvertAll(pairs, Split)) : null;
 
-        (string, object?) Split(string pair) => pair.Split('=', 2) is [var key, var value]
-            ? (key, value)
-            : throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{pair}'");
+        (string, object?) Split(string pair)
+        {
+            if (pair.Split('=', 2) is not [var key, var value])
+            {
+                throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{pair}'");
+            }
+
+            return (key, value);
+        }
     }
 
     private static string[]? Stored(string[]? tables) => tables is [_, ..] ? Array.ConvertAll(tables, TableName.StoredOf) : null;

@@ -42,7 +42,12 @@ internal static class ClusterCommands
         };
         return cli.New("split", "split a range, so that two nodes can share its load", async session =>
         {
-            var json = session.Get(key) is { Length: > 0 } words ? await KeyAsync(session, session.Get(id), words) : null;
+            string? json = null;
+            if (session.Get(key) is { Length: > 0 } words)
+            {
+                json = await KeyAsync(session, session.Get(id), words);
+            }
+
             await session.AnswerAsync(
                 RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json),
                 static (output, root) => PrintRanges(output, [root]));
@@ -53,9 +58,12 @@ internal static class ClusterCommands
     private static async Task<string> KeyAsync(CliSession session, string id, string[] words)
     {
         var ranges = (await session.SendAsync(RestRequest.Get(RestPath.Of("ranges")))).Json.Items("ranges");
-        var schema = TableName.Parse(ranges.FirstOrDefault(range => range.Text("id") == id).Name("table")) is { } table
-            ? await TableSchema.ReadAsync(session, table)
-            : throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
+        if (TableName.Parse(ranges.FirstOrDefault(range => range.Text("id") == id).Name("table")) is not { } table)
+        {
+            throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
+        }
+
+        var schema = await TableSchema.ReadAsync(session, table);
         return JsonText.Object(("at", schema.ReadKey(words)));
     }
 
@@ -78,7 +86,12 @@ internal static class ClusterCommands
             var request = RestRequest.Get(RestPath.Of("survival"));
             if (!session.PrintsCurl(request))
             {
-                var down = session.IsJson ? [] : RegionsDown((await session.SendAsync(RestRequest.Get(RestPath.Of("nodes")))).Json);
+                string[] down = [];
+                if (!session.IsJson)
+                {
+                    down = RegionsDown((await session.SendAsync(RestRequest.Get(RestPath.Of("nodes")))).Json);
+                }
+
                 await session.AnswerAsync(request, (output, root) => PrintSurvival(output, root, down));
             }
         });

@@ -40,7 +40,16 @@ internal static class ImportCommand
     private static async Task ImportAsync(
         CliSession session, TableName name, string path, ImportOptions options, LineSet chosen, string run)
     {
-        var schema = options.Creates || options.IsDryRun ? await FindAsync(session, name) : await TableSchema.ReadAsync(session, name);
+        TableSchema? schema;
+        if (options.Creates || options.IsDryRun)
+        {
+            schema = await FindAsync(session, name);
+        }
+        else
+        {
+            schema = await TableSchema.ReadAsync(session, name);
+        }
+
         await using var content = await OpenAsync(session, path);
         var file = schema is null
             ? RowFile.OpenForNewTable(content, name.ToString(), options, session.Cancellation)
@@ -175,8 +184,13 @@ internal static class ImportCommand
             }
         }
 
-        return wrong.Count == 0 ? count : throw CommandFailedException.Usage(
-            $"nothing was written, because lines of the file are wrong:\n{string.Join('\n', wrong)}",
-            schema is null ? null : $"geo table show {schema.Name}");
+        if (wrong.Count > 0)
+        {
+            throw CommandFailedException.Usage(
+                $"nothing was written, because lines of the file are wrong:\n{string.Join('\n', wrong)}",
+                schema is null ? null : $"geo table show {schema.Name}");
+        }
+
+        return count;
     }
 }

@@ -126,10 +126,16 @@ internal sealed class MoveCommand(CommandFactory cli)
         }
     }
 
-    private static string AddressOf(string text) =>
-        Uri.TryCreate($"postgres://{text}", UriKind.Absolute, out var url) && url is { UserInfo: "", PathAndQuery: "/", Port: > 0 }
-            ? url.Authority
-            : throw CommandFailedException.Usage($"--sql-address must be HOST:PORT, such as localhost:{TargetDatabase.DefaultPort}");
+    private static string AddressOf(string text)
+    {
+        if (!Uri.TryCreate($"postgres://{text}", UriKind.Absolute, out var url)
+            || url is not { UserInfo: "", PathAndQuery: "/", Port: > 0 })
+        {
+            throw CommandFailedException.Usage($"--sql-address must be HOST:PORT, such as localhost:{TargetDatabase.DefaultPort}");
+        }
+
+        return url.Authority;
+    }
 
     private async Task RunAsync(CliSession session)
     {

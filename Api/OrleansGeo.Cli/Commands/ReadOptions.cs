@@ -31,8 +31,11 @@ internal sealed class ReadOptions
     public string? Of(CliSession session, Option<string?> transaction)
     {
         var level = Of(session);
-        return level is null || session.Get(transaction) is null
-            ? level
-            : throw CommandFailedException.Usage("a transaction reads at one time; give --at to 'geo txn begin' instead");
+        if (level is not null && session.Get(transaction) is not null)
+        {
+            throw CommandFailedException.Usage("a transaction reads at one time; give --at to 'geo txn begin' instead");
+        }
+
+        return level;
     }
 }

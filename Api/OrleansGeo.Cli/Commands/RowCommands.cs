@@ -90,7 +90,12 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
     private static ImmutableArray<Datum> ReadKey(TableSchema schema, string[] words)
     {
         var key = schema.ReadKey(words);
-        return words.Length == key.Length ? key : throw schema.WrongKey(words.Length);
+        if (words.Length != key.Length)
+        {
+            throw schema.WrongKey(words.Length);
+        }
+
+        return key;
     }
 
     private async Task RunAsync(CliSession session, RowRequest row)

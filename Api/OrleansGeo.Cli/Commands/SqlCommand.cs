@@ -34,14 +34,26 @@ internal static class SqlCommand
                 throw CommandFailedException.Usage("--idempotency-key names one request, so the statements must be in the argument");
             }
 
-            var time = session.Get(timeout) is null or (>= 1 and <= TimeoutMsMax)
-                ? TimeSpan.FromMilliseconds(session.Get(timeout) ?? DefaultTimeoutMs)
-                : throw CommandFailedException.Usage($"--timeout-ms must be between 1 and {TimeoutMsMax}");
+            if (session.Get(timeout) is not (null or (>= 1 and <= TimeoutMsMax)))
+            {
+                throw CommandFailedException.Usage($"--timeout-ms must be between 1 and {TimeoutMsMax}");
+            }
+
+            var time = TimeSpan.FromMilliseconds(session.Get(timeout) ?? DefaultTimeoutMs);
             var settings = new SqlSettings(session.Get(parameters) ?? [], read.Of(session), session.Get(key), time);
             var client = new SqlClient(session, session.Get(database), settings);
-            await (given is not null ? client.RunAsync(new(given), isInBlock: false, session.Cancellation)
-                : session.Host.Terminal is { } terminal ? new SqlShell(session, client, new(terminal)).RunAsync()
-                : SqlScript.RunAsync(client, session.Host.Input, session.Cancellation));
+            if (given is not null)
+            {
+                await client.RunAsync(new(given), isInBlock: false, session.Cancellation);
+            }
+            else if (session.Host.Terminal is { } terminal)
+            {
+                await new SqlShell(session, client, new(terminal)).RunAsync();
+            }
+            else
+            {
+                await SqlScript.RunAsync(client, session.Host.Input, session.Cancellation);
+            }
         }, [database, text, parameters, timeout, key, .. read.All]);
     }
 }

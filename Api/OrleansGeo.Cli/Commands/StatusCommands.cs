@@ -49,9 +49,12 @@ internal static class StatusCommands
         return cli.New("debug-bundle", "collect the state of all nodes into one archive, without rows and secrets", session =>
         {
             var time = session.Host.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
-            return session.IsCurl
-                ? throw CommandFailedException.Usage("debug-bundle removes data from the answers, so it cannot be printed with --curl")
-                : WriteBundleAsync(session, session.Get(file) ?? $"geo-debug-{time}.zip");
+            if (session.IsCurl)
+            {
+                throw CommandFailedException.Usage("debug-bundle removes data from the answers, so it cannot be printed with --curl");
+            }
+
+            return WriteBundleAsync(session, session.Get(file) ?? $"geo-debug-{time}.zip");
         }, file);
     }
 

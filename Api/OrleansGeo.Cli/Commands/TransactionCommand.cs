@@ -43,9 +43,12 @@ internal static class TransactionCommand
             using var reader = file == "-" ? new StreamReader(session.Host.Input, leaveOpen: true) : new StreamReader(file);
             var text = await reader.ReadToEndAsync(session.Cancellation);
             using var parsed = JsonDocument.Parse(text);
-            return parsed.RootElement.ValueKind == JsonValueKind.Object
-                ? text.Trim()
-                : throw CommandFailedException.Usage("a transaction must be a JSON object with reads, conditions and writes");
+            if (parsed.RootElement.ValueKind != JsonValueKind.Object)
+            {
+                throw CommandFailedException.Usage("a transaction must be a JSON object with reads, conditions and writes");
+            }
+
+            return text.Trim();
         }
         catch (JsonException wrong)
         {

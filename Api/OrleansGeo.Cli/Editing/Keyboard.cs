@@ -11,8 +11,15 @@ internal sealed class Keyboard(ITerminal terminal)
     public int Width => terminal.Width;
 
     /// <summary>Returns the next key; null if the input has ended.</summary>
-    public async Task<char?> ReadAsync(CancellationToken cancellation) =>
-        _typedAhead.TryDequeue(out var key) ? key : await ReadTerminalAsync(cancellation);
+    public async Task<char?> ReadAsync(CancellationToken cancellation)
+    {
+        if (_typedAhead.TryDequeue(out var key))
+        {
+            return key;
+        }
+
+        return await ReadTerminalAsync(cancellation);
+    }
 
     /// <summary>Returns true if Ctrl-C is pressed before the work ends. That discards the keys before it.</summary>
     public async Task<bool> IsInterruptedAsync(Task work)

@@ -93,7 +93,11 @@ internal sealed class DatabaseConnection(NpgsqlConnection connection, Cancellati
     public async Task<ImmutableArray<string>> ListAsync(string sql) => [.. (await QueryAsync(sql)).Select(static row => row[0]!)];
 
     /// <summary>Returns the first value of a query; null if there is none.</summary>
-    public async Task<string?> ValueAsync(string sql) => await QueryAsync(sql) is [var row, ..] ? row[0] : null;
+    public async Task<string?> ValueAsync(string sql)
+    {
+        var rows = await QueryAsync(sql);
+        return rows is [var row, ..] ? row[0] : null;
+    }
 
     /// <summary>Returns the rows of a query in the text format of <c>COPY</c>. Read all of them, or close the connection.</summary>
     public async Task<Stream> ReadRowsAsync(string query) =>

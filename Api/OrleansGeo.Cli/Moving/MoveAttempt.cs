@@ -189,7 +189,8 @@ internal sealed class MoveAttempt
             return "the source was written";
         }
 
-        return await _transfer.IsVerifiedAsync() ? null : "the source has altered a table, or has failed over";
+        var isVerified = await _transfer.IsVerifiedAsync();
+        return isVerified ? null : "the source has altered a table, or has failed over";
     }
 
     private async Task<string?> FindUseAsync(string digest)
@@ -199,7 +200,8 @@ internal sealed class MoveAttempt
             return $"the source has {string.Join(", ", writers)}";
         }
 
-        return (await _writes.ReadAsync(_source)).Digest == digest ? null : "the source was written";
+        var writes = await _writes.ReadAsync(_source);
+        return writes.Digest == digest ? null : "the source was written";
     }
 
     private async Task<ImmutableArray<TableComparison>> CopyUnfollowedAsync(CancellationToken cancellation)

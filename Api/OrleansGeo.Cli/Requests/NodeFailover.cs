@@ -51,9 +51,12 @@ internal sealed class NodeFailover : IDisposable
     {
         var key = _key;
         var reply = await ClientOf(key).SendAsync(node, request, cancellation);
-        return reply.Problem?.Code is "token-expired" or "key-expired" && key?.Renew is not null
-            ? await ClientOf(Renew(key)).SendAsync(node, request, cancellation)
-            : reply;
+        if (reply.Problem?.Code is "token-expired" or "key-expired" && key?.Renew is not null)
+        {
+            return await ClientOf(Renew(key)).SendAsync(node, request, cancellation);
+        }
+
+        return reply;
     }
 
     private RestClient ClientOf(ApiKey? key) => new(() => _http, s_connectTimeout, key?.Text);

@@ -21,9 +21,12 @@ internal sealed record Target(ImmutableArray<Uri> Nodes, ApiKey? Key)
     public static Uri ParseNode(string text, string source)
     {
         var full = text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}";
-        return Uri.TryCreate(full, UriKind.Absolute, out var node) && node is { Scheme: "http" or "https", Query: "" }
-            ? node
-            : throw CommandFailedException.Usage($"{source} must be an address such as {DefaultNode}, not '{text}'");
+        if (!Uri.TryCreate(full, UriKind.Absolute, out var node) || node is not { Scheme: "http" or "https", Query: "" })
+        {
+            throw CommandFailedException.Usage($"{source} must be an address such as {DefaultNode}, not '{text}'");
+        }
+
+        return node;
     }
 
     /// <summary>Reads a file that has an API key or a token as its only line.</summary>
@@ -32,9 +35,12 @@ internal sealed record Target(ImmutableArray<Uri> Nodes, ApiKey? Key)
         try
         {
             var text = File.ReadAllText(file).Trim();
-            return ApiKey.IsValid(text)
-                ? new(text, $"$(cat {CurlCommand.Quote(file)})") { Renew = () => ReadKey(file) }
-                : throw CommandFailedException.Usage($"the key file {file} must have one line with an API key");
+            if (!ApiKey.IsValid(text))
+            {
+                throw CommandFailedException.Usage($"the key file {file} must have one line with an API key");
+            }
+
+            return new(text, $"$(cat {CurlCommand.Quote(file)})") { Renew = () => ReadKey(file) };
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

@@ -19,9 +19,17 @@ internal static class TokenCommand
             process.StandardInput.Close();
             var text = process.StandardOutput.ReadToEnd().Trim();
             process.WaitForExit();
-            return process.ExitCode != 0 ? throw Failed(command, $"ended with the exit code {process.ExitCode}")
-                : !ApiKey.IsValid(text) ? throw Failed(command, "must print only the token")
-                : new(text, $"$({command})") { Renew = () => Run(command) };
+            if (process.ExitCode != 0)
+            {
+                throw Failed(command, $"ended with the exit code {process.ExitCode}");
+            }
+
+            if (!ApiKey.IsValid(text))
+            {
+                throw Failed(command, "must print only the token");
+            }
+
+            return new(text, $"$({command})") { Renew = () => Run(command) };
         }
         catch (Win32Exception failed)
         {

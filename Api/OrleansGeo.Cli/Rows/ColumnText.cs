@@ -39,9 +39,18 @@ internal static class ColumnText
     }
 
     /// <summary>Reads the default of a column. A function is returned as a string.</summary>
-    public static Datum DefaultOf(string name, DatumType type, string text) =>
-        (type, text) is (DatumType.Uuid, RandomUuid) or (DatumType.Timestamp or DatumType.DateTime or DatumType.Date, "now()")
-            ? Datum.FromString(text)
-        : DatumText.TryParse(type, text, out var value, out var why) ? value
-        : throw CommandFailedException.Usage($"the default of {name}: {why}");
+    public static Datum DefaultOf(string name, DatumType type, string text)
+    {
+        if ((type, text) is (DatumType.Uuid, RandomUuid) or (DatumType.Timestamp or DatumType.DateTime or DatumType.Date, "now()"))
+        {
+            return Datum.FromString(text);
+        }
+
+        if (DatumText.TryParse(type, text, out var value, out var why))
+        {
+            return value;
+        }
+
+        throw CommandFailedException.Usage($"the default of {name}: {why}");
+    }
 }

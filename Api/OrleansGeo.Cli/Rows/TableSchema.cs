@@ -102,17 +102,27 @@ internal sealed class TableSchema
         return new(column, isJson ? ParseJson(column, text) : Parse(column, text));
     }
 
-    private Datum Parse(FileColumn column, string text) =>
-        DatumText.TryParse(column.Type, text, column.Form, out var value, out var why) ? value : throw Wrong($"{column.Name}: {why}");
+    private Datum Parse(FileColumn column, string text)
+    {
+        if (!DatumText.TryParse(column.Type, text, column.Form, out var value, out var why))
+        {
+            throw Wrong($"{column.Name}: {why}");
+        }
+
+        return value;
+    }
 
     private Datum ParseJson(FileColumn column, string text)
     {
         try
         {
             using var json = JsonDocument.Parse(text);
-            return DatumJson.TryRead(column.Type, json.RootElement, column.Form, out var value, out var why)
-                ? value
-                : throw Wrong($"{column.Name}: {why}");
+            if (!DatumJson.TryRead(column.Type, json.RootElement, column.Form, out var value, out var why))
+            {
+                throw Wrong($"{column.Name}: {why}");
+            }
+
+            return value;
         }
         catch (JsonException)
         {

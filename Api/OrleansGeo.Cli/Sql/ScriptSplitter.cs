@@ -77,9 +77,20 @@ internal sealed class ScriptSplitter
 
     /// <summary>Returns the last item of a script, which needs no semicolon; null if there is none.</summary>
     /// <exception cref="CommandFailedException">A block has no end.</exception>
-    public ScriptItem? TakeRest() => !IsInBlock && !IsInStatement ? null
-        : EndStatement() ? TakeUpTo(_text.Count)
-        : throw CommandFailedException.Usage($"line {_line}: the transaction has no COMMIT, so none of its statements was executed");
+    public ScriptItem? TakeRest()
+    {
+        if (!IsInBlock && !IsInStatement)
+        {
+            return null;
+        }
+
+        if (!EndStatement())
+        {
+            throw CommandFailedException.Usage($"line {_line}: the transaction has no COMMIT, so none of its statements was executed");
+        }
+
+        return TakeUpTo(_text.Count);
+    }
 
     // Returns whether the item is complete.
     private bool EndStatement()

@@ -124,7 +124,14 @@ internal sealed class SqlClient(CliSession session, string database, SqlSettings
         RestReply reply;
         try
         {
-            reply = await (mayWrite ? session.AttemptOnceAsync(request, cancellation) : session.AttemptAsync(request, cancellation));
+            if (mayWrite)
+            {
+                reply = await session.AttemptOnceAsync(request, cancellation);
+            }
+            else
+            {
+                reply = await session.AttemptAsync(request, cancellation);
+            }
         }
         catch (OperationCanceledException) when (mayWrite)
         {

@@ -63,9 +63,12 @@ internal static class SqlScript
         {
             var bytes = _line.WrittenSpan;
             bytes = ++_number == 1 && bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
-            return Utf8.IsValid(bytes)
-                ? Encoding.UTF8.GetString(bytes)
-                : throw CommandFailedException.Usage($"line {_number} of the script is not UTF-8");
+            if (!Utf8.IsValid(bytes))
+            {
+                throw CommandFailedException.Usage($"line {_number} of the script is not UTF-8");
+            }
+
+            return Encoding.UTF8.GetString(bytes);
         }
     }
 }

@@ -53,12 +53,23 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
             return options.Header is null ? new(sample.Dialect, null, FirstLine) : Layout(sample, 0);
         }
 
-        return samples.All(static sample => sample.Records.Count == 0 && sample.Error is null) && head.Length < TextFile.HeadCharsMax
-            ? new(samples[0].Dialect, null, FirstLine)
-            : table is not null ? FindByNames(all, table)
-            : other is { Records: [var record, ..] } ? throw FileRefusedException.Ambiguous(
-                record.Line, null, other.TextOf(record), "delimiter", Reading(other), ("one column", options.Spell("delimiter", "comma")))
-            : FindByShape(samples);
+        if (samples.All(static sample => sample.Records.Count == 0 && sample.Error is null) && head.Length < TextFile.HeadCharsMax)
+        {
+            return new(samples[0].Dialect, null, FirstLine);
+        }
+
+        if (table is not null)
+        {
+            return FindByNames(all, table);
+        }
+
+        if (other is { Records: [var record, ..] })
+        {
+            throw FileRefusedException.Ambiguous(
+                record.Line, null, other.TextOf(record), "delimiter", Reading(other), ("one column", options.Spell("delimiter", "comma")));
+        }
+
+        return FindByShape(samples);
     }
 
     private CsvLayout FindByNames(CsvSample[] samples, FileTable known)
@@ -84,7 +95,12 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         var above = sample.Records.FindIndex(0, at, record => !CsvSample.IsComment(record)
             && (at > TitleLinesMax || !CanBeTitle(record, header) || (CountNames(record) > 1 && CountNames(record) == record.CountValues())
                 || (record.Cells is [{ Text: { } name }] && known.Key.Contains(names.Find(name)) && sample.Records[at - 1] != record)));
-        return above < 0 ? Layout(sample, at) : throw TwoHeaders(sample, above, at);
+        if (above >= 0)
+        {
+            throw TwoHeaders(sample, above, at);
+        }
+
+        return Layout(sample, at);
 
         int CountNames(FileRecord record) =>
             record.Cells.Select(cell => names.Find(cell.Text ?? "")).Where(static at => at >= 0).Distinct().Count();
@@ -122,11 +138,14 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         var isMessage = header.Cells is [{ Text: { } only }]
             && (TextForms.IsRemark(only) || only.Contains(chosen.Records.Count == 1 ? " " : "   ", StringComparison.Ordinal));
         var isSpanning = header.Cells.CountBy(static cell => cell.Text ?? "").Any(static one => one is { Key.Length: > 0, Value: > 2 });
-        return options.Header is null && (isMessage || isSpanning || chosen.LooksLikeRow(at))
-            ? throw FileRefusedException.Ambiguous(
+        if (options.Header is null && (isMessage || isSpanning || chosen.LooksLikeRow(at)))
+        {
+            throw FileRefusedException.Ambiguous(
                 header.Line, null, chosen.TextOf(header), "header", ("the header", options.Spell("header", $"{header.Line}")),
-                ("a row", options.Spell("names", "NAME,NAME")))
-            : Layout(chosen, at);
+                ("a row", options.Spell("names", "NAME,NAME")));
+        }
+
+        return Layout(chosen, at);
     }
 
     // Returns the sample with the highest score; null if no sample has one. A close second makes the delimiter ambiguous.
@@ -188,9 +207,12 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
             header = CsvRecords.Read(new StringReader(head), dialect, header.Line, new()).First();
         }
 
-        return header.Error is null
-            ? new(dialect, header, header.NextLine, at > 0 ? sample.Records[0].FirstValue.Text ?? "" : null)
-            : throw FileRefusedException.Unreadable(header.Line, header.Error);
+        if (header.Error is not null)
+        {
+            throw FileRefusedException.Unreadable(header.Line, header.Error);
+        }
+
+        return new(dialect, header, header.NextLine, at > 0 ? sample.Records[0].FirstValue.Text ?? "" : null);
     }
 
     private void RefuseTableAbove(CsvSample sample, int at)

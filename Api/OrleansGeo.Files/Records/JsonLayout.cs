@@ -73,7 +73,12 @@ internal sealed partial record JsonLayout(JsonShape Shape, string Path = "")
             { IsAlone: true, Members.Count: > RowMembersMax } or { IsAlone: true, Members.Count: > 1, Scalars: 0 } => EachMember,
             _ => null,
         };
-        return path is null ? rows : throw Ambiguous(1, head, path, options);
+        if (path is not null)
+        {
+            throw Ambiguous(1, head, path, options);
+        }
+
+        return rows;
     }
 
     public static FileRefusedException Ambiguous(long line, string text, string path, ImportOptions options) =>

@@ -72,12 +72,15 @@ internal sealed class TextFile
 
         // A line in another encoding is rarely valid UTF-8 by chance.
         ForeignFiles.RefuseBinary(first);
-        return 4 * right < wrong
-            ? new(content, CodePages.Choose(content, options, cancellation), 0)
-            : throw FileRefusedException.Unreadable(
+        if (4 * right >= wrong)
+        {
+            throw FileRefusedException.Unreadable(
                 line,
                 "the line is not UTF-8, but other lines are; save the whole file in one encoding. If it has only one, use "
                 + options.Spell("encoding", "NAME"), option: "encoding");
+        }
+
+        return new(content, CodePages.Choose(content, options, cancellation), 0);
     }
 
     /// <summary>Returns a reader at the beginning of the text. Only the newest reader of a file may be used.</summary>

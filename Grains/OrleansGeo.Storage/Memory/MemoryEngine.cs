@@ -403,9 +403,9 @@ internal sealed class MemoryCursor(MemoryEngine engine, TreeNode root, long gene
 
     public bool IsValid { get; private set; }
 
-    public ReadOnlySpan<byte> Key => IsValid ? _cursor.Key : throw NotPositioned();
+    public ReadOnlySpan<byte> Key => Positioned().Key;
 
-    public ReadOnlySpan<byte> Value => IsValid ? _cursor.Value : throw NotPositioned();
+    public ReadOnlySpan<byte> Value => Positioned().Value;
 
     public bool SeekAtOrAfter(ReadOnlySpan<byte> key)
     {
@@ -467,5 +467,13 @@ internal sealed class MemoryCursor(MemoryEngine engine, TreeNode root, long gene
         ObjectDisposedException.ThrowIf(_disposed, this);
     }
 
-    private static InvalidOperationException NotPositioned() => new("The cursor is not positioned on a pair.");
+    private TreeCursor Positioned()
+    {
+        if (!IsValid)
+        {
+            throw new InvalidOperationException("The cursor is not positioned on a pair.");
+        }
+
+        return _cursor;
+    }
 }

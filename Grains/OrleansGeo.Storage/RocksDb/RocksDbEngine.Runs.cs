@@ -12,9 +12,12 @@ public sealed unsafe partial class RocksDbEngine
     {
         ThrowIfUnusable();
         SortedRunWriter.CheckSpan(start, end);
-        return _options.MayBeYoung(start, end)
-            ? throw new ArgumentException("The span of a run must contain no log keys and no short-lived keys.", nameof(start))
-            : _runs.Create(start, end);
+        if (_options.MayBeYoung(start, end))
+        {
+            throw new ArgumentException("The span of a run must contain no log keys and no short-lived keys.", nameof(start));
+        }
+
+        return _runs.Create(start, end);
     }
 
     public bool PrepareFor(SortedRun run)

@@ -257,9 +257,12 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
         // After a failed write of a table, RocksDB compacts nothing until it is reopened. That needs free space, which is available again
         // now.
-        return space.FreeBytes >= RecoveryBytes
-            ? throw Fail($"The store in {Folder} could not write a table, probably because the disk was full. Restart the node.")
-            : space;
+        if (space.FreeBytes >= RecoveryBytes)
+        {
+            throw Fail($"The store in {Folder} could not write a table, probably because the disk was full. Restart the node.");
+        }
+
+        return space;
     }
 
     public IReadOnlyList<StoragePart> ListParts() => _check.ListParts();

@@ -54,7 +54,12 @@ internal sealed class StoreCheck(
         var check = await Task.Factory.StartNew(
             () => TryRead(read), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         throwIfUnusable();
-        return check.Damage is { } damage && isNeeded() ? throw fail($"The store in {folder} is damaged: {damage}") : check.IsValid;
+        if (check.Damage is { } damage && isNeeded())
+        {
+            throw fail($"The store in {folder} is damaged: {damage}");
+        }
+
+        return check.IsValid;
     }
 }
 

@@ -83,9 +83,12 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
             _cluster.Nodes.Where(IsConnected).Select(node => node.Store.ListRangesAsync(null, options, cancellation)));
         var ranges = all.SelectMany(static listing => listing.Value?.Items ?? []).GroupBy(static range => range.Id)
             .Select(static views => views.MaxBy(static view => (view.Generation, view.Term ?? -1, view.Leaseholder is not null))!);
-        return all.Any(static listing => listing.IsOk)
-            ? new(new([.. ranges]), null, ResponseMeta.Local())
-            : await base.ListRangesAsync(options, cancellation);
+        if (all.Any(static listing => listing.IsOk))
+        {
+            return new(new([.. ranges]), null, ResponseMeta.Local());
+        }
+
+        return await base.ListRangesAsync(options, cancellation);
     }
 
     /// <inheritdoc />

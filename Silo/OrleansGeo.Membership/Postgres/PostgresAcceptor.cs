@@ -200,7 +200,7 @@ public sealed class PostgresAcceptor : IAcceptor, IAsyncDisposable
             reader.GetInt64(8),
             ImmutableArray.Create(reader.GetFieldValue<long[]>(9)),
             reader.GetInt64(13));
-        var refusal = await reader.IsDBNullAsync(10, CancellationToken.None) ? null : reader.GetString(10);
+        var refusal = reader.GetValue(10) as string;
         return (reader.GetBoolean(0), new(identity, report, refusal, reader.GetBoolean(11), reader.GetBoolean(12)));
     }
 

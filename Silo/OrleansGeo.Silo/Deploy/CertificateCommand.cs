@@ -98,18 +98,25 @@ internal static class CertificateCommand
     private static (string Certificate, string Key, string Trusted) AuthorityInFolder(string secrets)
     {
         var path = Path.Combine(secrets, "authorities", "silos.crt");
-        return File.Exists(path)
-            ? (File.ReadAllText(path), File.ReadAllText(Path.ChangeExtension(path, "key")), File.ReadAllText(path))
-            : throw new SiloRefusedException(
+        if (!File.Exists(path))
+        {
+            throw new SiloRefusedException(
                 $"{path} does not exist: --secrets must be the secrets of the Helm chart, or the folder 'secrets' of 'geo-silo deploy'.");
+        }
+
+        return (File.ReadAllText(path), File.ReadAllText(Path.ChangeExtension(path, "key")), File.ReadAllText(path));
     }
 
     private static (string Certificate, string Key, string Trusted) AuthorityInFile(string secrets)
     {
         var silos = Child(Child(Child(new YamlSource(secrets).Load(), "secrets"), "authorities"), "silos");
-        return (Child(silos, "certificate"), Child(silos, "key")) is (YamlScalarNode { Value: { } own }, YamlScalarNode { Value: { } key })
-            ? (own, key, $"{own.Trim()}\n{Child(silos, "alsoTrusted")}")
-            : throw new SiloRefusedException($"{secrets} has no secrets.authorities.silos with a certificate and a key.");
+        if (Child(silos, "certificate") is not YamlScalarNode { Value: { } own }
+            || Child(silos, "key") is not YamlScalarNode { Value: { } key })
+        {
+            throw new SiloRefusedException($"{secrets} has no secrets.authorities.silos with a certificate and a key.");
+        }
+
+        return (own, key, $"{own.Trim()}\n{Child(silos, "alsoTrusted")}");
 
         static YamlNode? Child(YamlNode? node, string name) =>
             node is YamlMappingNode map && map.Children.TryGetValue(new YamlScalarNode(name), out var child) ? child : null;

@@ -126,13 +126,25 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         }
     }
 
-    private string Read(string path) => File.Exists(folder[path])
-        ? File.ReadAllText(folder[path]).Trim()
-        : throw new SiloRefusedException($"{folder[path]} is needed for the values of the chart: put it back and run the command again.");
+    private string Read(string path)
+    {
+        if (!File.Exists(folder[path]))
+        {
+            throw new SiloRefusedException($"{folder[path]} is needed for the values of the chart: put it back and run the command again.");
+        }
 
-    private string ValidKey(string path) => ApiKeyFile.Read(folder[KeysPath]).Find(Read(path)) is not null
-        ? Read(path)
-        : throw new SiloRefusedException($"The key in {folder[path]} is not in {folder[KeysPath]}: replace it by a key that is.");
+        return File.ReadAllText(folder[path]).Trim();
+    }
+
+    private string ValidKey(string path)
+    {
+        if (ApiKeyFile.Read(folder[KeysPath]).Find(Read(path)) is null)
+        {
+            throw new SiloRefusedException($"The key in {folder[path]} is not in {folder[KeysPath]}: replace it by a key that is.");
+        }
+
+        return Read(path);
+    }
 
     private string PasswordOf(string path, PostgresDescription database) => File.ReadLines(folder[path])
         .First(line => line.StartsWith(database.PassfileKey, StringComparison.Ordinal))[database.PassfileKey.Length..];
@@ -184,9 +196,12 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         var (certificate, key) = ($"authorities/{name}.crt", $"authorities/{name}.key");
         if (File.Exists(folder[certificate]))
         {
-            return File.Exists(folder[key])
-                ? new(X509Certificate2.CreateFromPemFile(folder[certificate], folder[key]))
-                : throw new SiloRefusedException($"{folder[key]} is needed to issue a certificate: put it back and run the command again.");
+            if (!File.Exists(folder[key]))
+            {
+                throw new SiloRefusedException($"{folder[key]} is needed to issue a certificate: put it back and run the command again.");
+            }
+
+            return new(X509Certificate2.CreateFromPemFile(folder[certificate], folder[key]));
         }
 
         var now = time.GetUtcNow();

@@ -57,7 +57,12 @@ internal sealed class DescriptionReader
     {
         var reader = new DescriptionReader(path);
         var description = reader.Cluster(reader._source.Load());
-        return reader._source.Errors.Count == 0 ? description : throw new SiloRefusedException(reader._source.Errors);
+        if (reader._source.Errors.Count > 0)
+        {
+            throw new SiloRefusedException(reader._source.Errors);
+        }
+
+        return description;
     }
 
     private ClusterDescription Cluster(YamlNode root)

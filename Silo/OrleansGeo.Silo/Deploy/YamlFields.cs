@@ -19,9 +19,12 @@ internal sealed class YamlSource(string path)
         {
             var stream = new YamlStream();
             stream.Load(new StringReader(File.ReadAllText(path)));
-            return stream.Documents.Count == 1
-                ? stream.Documents[0].RootNode
-                : throw new SiloRefusedException($"{path}: the file must have one YAML document, not {stream.Documents.Count}.");
+            if (stream.Documents.Count != 1)
+            {
+                throw new SiloRefusedException($"{path}: the file must have one YAML document, not {stream.Documents.Count}.");
+            }
+
+            return stream.Documents[0].RootNode;
         }
         catch (YamlException wrong)
         {

@@ -23,11 +23,14 @@ internal sealed class FirstStartRows(IReadOnlyList<MembershipDatabase> databases
     {
         var answers = await Task.WhenAll(databases.Select(FindAsync));
         var hasStarted = answers.Any(static answer => answer.Exists == false);
-        return hasStarted || answers.Count(static answer => answer.Exists == true) > answers.Length / 2
-            ? !hasStarted
-            : throw new ControlUnavailableException(
+        if (!hasStarted && answers.Count(static answer => answer.Exists == true) <= answers.Length / 2)
+        {
+            throw new ControlUnavailableException(
                 $"The data directory is empty, and it is not known whether the seed {seed} has run before",
                 answers.Select(static answer => answer.Unknown).OfType<string>());
+        }
+
+        return !hasStarted;
     }
 
     public async Task<string?> RemoveAsync() => (await Task.WhenAll(databases.Select(DeleteAsync))).OfType<string>().FirstOrDefault();
@@ -36,9 +39,12 @@ internal sealed class FirstStartRows(IReadOnlyList<MembershipDatabase> databases
     {
         try
         {
-            return await IsUsableAsync(database) is { } isUsable
-                ? (isUsable && await RunAsync(database, RowQuery, clusterId, seed) is true, null)
-                : (null, $"{ControlDatabases.Called(database)} lacks the cluster file, which 'geo-silo init' writes");
+            if (await IsUsableAsync(database) is { } isUsable)
+            {
+                return (isUsable && await RunAsync(database, RowQuery, clusterId, seed) is true, null);
+            }
+
+            return (null, $"{ControlDatabases.Called(database)} lacks the cluster file, which 'geo-silo init' writes");
         }
         catch (Exception failure) when (PostgresScripts.IsOfDatabase(failure))
         {

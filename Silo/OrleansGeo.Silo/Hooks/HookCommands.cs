@@ -97,11 +97,16 @@ internal static class HookCommands
 
     private static string Read(string path) => File.ReadAllText(path).Trim();
 
-    private static Uri ApiServer() =>
-        Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host
-        && ushort.TryParse(Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_PORT"), CultureInfo.InvariantCulture, out var port)
-            ? new UriBuilder("https", host, port).Uri
-            : throw new SiloRefusedException("Run this command in a pod: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is missing.");
+    private static Uri ApiServer()
+    {
+        if (Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not { Length: > 0 } host
+            || !ushort.TryParse(Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_PORT"), CultureInfo.InvariantCulture, out var port))
+        {
+            throw new SiloRefusedException("Run this command in a pod: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is missing.");
+        }
+
+        return new UriBuilder("https", host, port).Uri;
+    }
 
     private static HttpClient ClientOf(string? authority)
     {

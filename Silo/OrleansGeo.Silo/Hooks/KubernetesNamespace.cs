@@ -116,8 +116,11 @@ internal sealed class KubernetesNamespace(HttpClient http, string name, Func<str
     private static async Task<JsonNode> ReadAsync(HttpResponseMessage answer)
     {
         var text = await answer.Content.ReadAsStringAsync();
-        return answer.IsSuccessStatusCode
-            ? JsonNode.Parse(text)!
-            : throw new HttpRequestException($"Kubernetes answered {(int)answer.StatusCode}: {text.Trim()}");
+        if (!answer.IsSuccessStatusCode)
+        {
+            throw new HttpRequestException($"Kubernetes answered {(int)answer.StatusCode}: {text.Trim()}");
+        }
+
+        return JsonNode.Parse(text)!;
     }
 }

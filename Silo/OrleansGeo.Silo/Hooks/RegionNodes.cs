@@ -25,8 +25,12 @@ internal sealed class RegionNodes(HttpClient http)
             {
                 using var request = new HttpRequestMessage(method, new Uri(pod.Address!, path));
                 using var answer = await http.SendAsync(request);
-                var isJson = answer.Content.Headers.ContentType?.MediaType?.EndsWith("json", StringComparison.Ordinal) == true;
-                return new(answer.StatusCode, isJson ? JsonNode.Parse(await answer.Content.ReadAsStringAsync()) : null);
+                if (answer.Content.Headers.ContentType?.MediaType?.EndsWith("json", StringComparison.Ordinal) != true)
+                {
+                    return new(answer.StatusCode, null);
+                }
+
+                return new(answer.StatusCode, JsonNode.Parse(await answer.Content.ReadAsStringAsync()));
             }
             catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
             {

@@ -55,7 +55,12 @@ internal sealed class Roll(KubernetesNamespace kubernetes, RegionNodes nodes, Wa
             }
 
             next = pods.FirstOrDefault(static pod => pod.IsOutdated);
-            return next is not null && await RefusalAsync(pods, next) is { } refusal ? $"{next.Name} cannot restart: {refusal}" : null;
+            if (next is null || await RefusalAsync(pods, next) is not { } refusal)
+            {
+                return null;
+            }
+
+            return $"{next.Name} cannot restart: {refusal}";
         });
         return next;
     }
@@ -64,8 +69,11 @@ internal sealed class Roll(KubernetesNamespace kubernetes, RegionNodes nodes, Wa
     {
         // Nodes of 0.1.0 do not know the path. An upgraded node gives permits to them too.
         var answer = await nodes.CallAsync(pods, HttpMethod.Post, PermitOf(pod));
-        return answer.Status == HttpStatusCode.NotFound
-            ? (await nodes.CallAsync(pods, HttpMethod.Get, "/v1/cluster/health")).Refusal
-            : answer.Refusal;
+        if (answer.Status != HttpStatusCode.NotFound)
+        {
+            return answer.Refusal;
+        }
+
+        return (await nodes.CallAsync(pods, HttpMethod.Get, "/v1/cluster/health")).Refusal;
     }
 }

@@ -113,9 +113,10 @@ internal sealed class Shrink(KubernetesNamespace kubernetes, RegionNodes nodes, 
         foreach (var other in _decommissioned.Distinct(StringComparer.Ordinal).Where(other => other != node))
         {
             await waiter.UntilAsync(async () =>
-                await nodes.CallAsync(asked, HttpMethod.Delete, DecommissionOf(other)) is { Status: not HttpStatusCode.NotFound } cancelled
-                    ? cancelled.Refusal
-                    : null);
+            {
+                var cancelled = await nodes.CallAsync(asked, HttpMethod.Delete, DecommissionOf(other));
+                return cancelled.Status == HttpStatusCode.NotFound ? null : cancelled.Refusal;
+            });
         }
 
         throw new HookFailedException($"No node is removed: {answer.Refusal}");

@@ -82,7 +82,12 @@ internal sealed partial class IdentityProvider(TokenSettings settings, TimeProvi
             AddressOf(address) ?? throw new InvalidDataException($"{address} is not an https address"), cancel);
 
         // The library would put the whole page into its message.
-        return text.AsSpan().TrimStart().StartsWith('{') ? text : throw new InvalidDataException($"the answer of {address} is not JSON");
+        if (!text.AsSpan().TrimStart().StartsWith('{'))
+        {
+            throw new InvalidDataException($"the answer of {address} is not JSON");
+        }
+
+        return text;
     }
 
     private static Uri? AddressOf(string? text) =>
@@ -99,10 +104,17 @@ internal sealed partial class IdentityProvider(TokenSettings settings, TimeProvi
         try
         {
             var read = await OpenIdConnectConfigurationRetriever.GetAsync(address, this, timeout.Token);
-            _known = read.Issuer != settings.Issuer
-                ? throw new InvalidDataException($"it names the issuer '{read.Issuer}', which --token-issuer must repeat exactly")
-                : read.JsonWebKeySet is null ? throw new InvalidDataException("it has no jwks_uri")
-                : read;
+            if (read.Issuer != settings.Issuer)
+            {
+                throw new InvalidDataException($"it names the issuer '{read.Issuer}', which --token-issuer must repeat exactly");
+            }
+
+            if (read.JsonWebKeySet is null)
+            {
+                throw new InvalidDataException("it has no jwks_uri");
+            }
+
+            _known = read;
             var ids = string.Join(", ", read.SigningKeys.Select(static key => key.KeyId).Distinct(StringComparer.Ordinal));
             if (IsNews(ids))
             {

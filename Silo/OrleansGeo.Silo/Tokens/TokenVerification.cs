@@ -41,7 +41,11 @@ internal sealed class TokenVerification(TokenSettings settings, IdentityProvider
             ValidAudience = settings.Audience,
             ValidAlgorithms = s_algorithms,
             IssuerSigningKeyResolver = (_, _, id, _) => provider.KeysOf(id),
-            LifetimeValidator = (from, until, _, _) => WrongLifetime(from, until) is { } refusal ? throw refusal : true,
+            LifetimeValidator = (from, until, _, _) => WrongLifetime(from, until) switch
+            {
+                null => true,
+                var refusal => throw refusal,
+            },
         };
         options.Events = new() { OnMessageReceived = FindKeyAsync, OnAuthenticationFailed = Explain };
     }

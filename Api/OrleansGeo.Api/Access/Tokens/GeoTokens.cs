@@ -31,8 +31,11 @@ public static class GeoTokens
     {
         var options = new GeoTokenOptions();
         configure(options);
-        return TokenClaims.Wrong(options).FirstOrDefault() is { } wrong
-            ? throw new ArgumentException(wrong, nameof(configure))
-            : Credentials.Require(services.AddSingleton(new TokenClaims(scheme, options)));
+        if (TokenClaims.Wrong(options).FirstOrDefault() is { } wrong)
+        {
+            throw new ArgumentException(wrong, nameof(configure));
+        }
+
+        return Credentials.Require(services.AddSingleton(new TokenClaims(scheme, options)));
     }
 }

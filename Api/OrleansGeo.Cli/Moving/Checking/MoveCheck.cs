@@ -27,7 +27,8 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
         }
 
         // A transaction cannot create a database.
-        var scratch = await move.Target.ExistsAsync(cancellation) ? null : move.Target with { Name = $"geo_move_check_{Guid.NewGuid():N}" };
+        var exists = await move.Target.ExistsAsync(cancellation);
+        var scratch = exists ? null : move.Target with { Name = $"geo_move_check_{Guid.NewGuid():N}" };
         try
         {
             if (scratch is not null)

@@ -71,7 +71,8 @@ internal sealed partial record SettingTrial(ImmutableArray<string> Assignments, 
             case { Name: "lc_monetary" or "lc_numeric" or "lc_time" }:
                 return "OrleansGeo reads and writes money, and the names and signs of to_char, as the locale C does";
             default:
-                return await target.TryAsync([$"SET LOCAL {assignment}"], keeps: false) is { } error ? MoveFailures.ReasonOf(error) : null;
+                var failure = await target.TryAsync([$"SET LOCAL {assignment}"], keeps: false);
+                return failure is null ? null : MoveFailures.ReasonOf(failure);
         }
     }
 

@@ -76,9 +76,12 @@ internal sealed record SourceRoute(SourceAddress Address, string Host, int Port,
         // Npgsql binds the channel only if the server chooses SCRAM, and would otherwise send the password.
         if (settings.ChannelBinding == ChannelBinding.Require)
         {
-            settings.RequireAuth = methods is null || AllowsScram(methods)
-                ? s_methods[Scram]
-                : throw CommandFailedException.Usage($"channel_binding=require needs {Scram}, which require_auth does not allow");
+            if (methods is not null && !AllowsScram(methods))
+            {
+                throw CommandFailedException.Usage($"channel_binding=require needs {Scram}, which require_auth does not allow");
+            }
+
+            settings.RequireAuth = s_methods[Scram];
         }
 
         return settings;
