@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using OrleansGeo.Api.Access;
@@ -33,8 +34,9 @@ public static class GeoApi
         services.AddMetrics();
         services.AddRequestDecompression(static options => options.DecompressionProviders["zstd"] = new ZstdDecompression());
         services.AddGeoOpenApi();
-        services.TryAddSingleton<MetricsCollector>();
-        services.TryAddSingleton(static provider => new MetricsPageSource(() => provider.GetRequiredService<MetricsCollector>().Render()));
+        services.AddSingleton(static provider => new MeterScope(provider.GetRequiredService<IMeterFactory>()));
+        services.TryAddSingleton<PrometheusEndpoint>();
+        services.TryAddSingleton(static provider => new MetricsPageSource(provider.GetRequiredService<PrometheusEndpoint>().Render));
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(new HostNames());
         services.TryAddSingleton(new CallerLimits());
@@ -65,7 +67,8 @@ public static class GeoApi
     /// <summary>Maps all endpoints of a node. Conventions added to the result apply to all of them.</summary>
     public static IEndpointConventionBuilder MapGeoApi(this IEndpointRouteBuilder endpoints)
     {
-        // Creates the collector now. If the first scrape created it, earlier measurements would be lost.
+        // Both start listening now. If the first scrape created them, earlier measurements would be lost.
+        _ = endpoints.ServiceProvider.GetRequiredService<PrometheusEndpoint>();
         _ = endpoints.ServiceProvider.GetRequiredService<TrafficMeter>();
         OpenListeners.WarnAtStart(endpoints.ServiceProvider);
         var group = endpoints.MapGroup("");

@@ -1,5 +1,3 @@
-using System.Diagnostics.Metrics;
-using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Observability;
 using OrleansGeo.Protocol;
 
@@ -10,9 +8,8 @@ internal sealed class WatchedNodes : IDisposable
 {
     private static readonly TimeSpan s_scrapes = TimeSpan.FromSeconds(5);
 
-    private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly List<NodeMetrics> _nodes = [];
-    private readonly List<MetricsCollector> _collectors = [];
+    private readonly List<PrometheusEndpoint> _pages = [];
     private readonly Timer _scraper;
 
     public WatchedNodes() => _scraper = new(_ => Scrape(), null, s_scrapes, s_scrapes);
@@ -23,7 +20,7 @@ internal sealed class WatchedNodes : IDisposable
         lock (_nodes)
         {
             _nodes.Add(metrics);
-            _collectors.Add(new(_services.GetRequiredService<IMeterFactory>(), [new(metrics.Scope!)]));
+            _pages.Add(new([new(metrics.Scope!)]));
         }
 
         return metrics;
@@ -34,18 +31,16 @@ internal sealed class WatchedNodes : IDisposable
         _scraper.Dispose();
         lock (_nodes)
         {
-            _collectors.ForEach(static collector => collector.Dispose());
+            _pages.ForEach(static page => page.Dispose());
             _nodes.ForEach(static node => node.Dispose());
         }
-
-        _services.Dispose();
     }
 
     private void Scrape()
     {
         lock (_nodes)
         {
-            _collectors.ForEach(static collector => collector.Render());
+            _pages.ForEach(static page => page.Render());
         }
     }
 }

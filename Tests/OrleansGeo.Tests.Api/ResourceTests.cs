@@ -248,9 +248,10 @@ public sealed class ResourceTests : IAsyncLifetime
         using var foreign = new System.Diagnostics.Metrics.Meter("Foreign");
         foreign.CreateCounter<long>("outsider").Add(1);
         var text = (await _api.SendAsync("GET", "/metrics")).Is(200).Text;
-        Assert.Contains("# TYPE orleansgeo_queue_length gauge\norleansgeo_queue_length 3\n", text, StringComparison.Ordinal);
-        Assert.Contains(
-            "# TYPE orleansgeo_commits_total counter\norleansgeo_commits_total{node=\"n\\\"1\"} 5\n", text, StringComparison.Ordinal);
+        var families = Metrics.PrometheusPage.Parse(text).Families;
+        var (queue, commits) = (families["orleansgeo_queue_length"], families["orleansgeo_commits_total"]);
+        Assert.Equal(("gauge", 3), (queue.Kind, queue.Samples.Single().Value));
+        Assert.Equal(("counter", "n\"1", 5), (commits.Kind, commits.Samples.Single()["node"], commits.Samples.Single().Value));
         Assert.DoesNotContain("outsider", text, StringComparison.Ordinal);
     }
 }

@@ -52,6 +52,5 @@ internal static class HealthEndpoints
             ResponseMeta.Local());
     }
 
-    private static IResult Metrics(MetricsCollector collector) =>
-        Results.Text(collector.Render(), PrometheusText.ContentType);
+    private static Task Metrics(HttpContext http, PrometheusEndpoint endpoint) => endpoint.WriteAsync(http);
 }

@@ -1,5 +1,8 @@
 using System.Collections.Frozen;
+using System.Diagnostics.Metrics;
 using System.Text.Json;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
 using OrleansGeo.Api.Observability;
 
 namespace OrleansGeo.Api.Watching;
@@ -34,18 +37,20 @@ public sealed class TrafficMeter : IDisposable
         .Select(static kind => JsonNamingPolicy.SnakeCaseLower.ConvertName(kind.ToString())).ToFrozenSet(StringComparer.Ordinal);
 
     private readonly Lock _lock = new();
-    private readonly MetricsCollector _metrics;
+    private readonly MeterProvider _provider;
     private readonly TimeProvider _time;
     private readonly Queue<Reading> _readings;
     private readonly Queue<TrafficPoint> _history = new();
     private readonly ITimer _timer;
     private Reading _latest;
+    private Reading? _collecting;
     private int _steps;
 
-    /// <summary>Starts reading.</summary>
-    public TrafficMeter(MetricsCollector metrics, TimeProvider time)
+    /// <summary>Starts counting the requests of the nodes in these scopes.</summary>
+    public TrafficMeter(IEnumerable<MeterScope> scopes, TimeProvider time)
     {
-        (_metrics, _time) = (metrics, time);
+        _time = time;
+        _provider = MeterScope.Listen(scopes, ViewOf).AddReader(new BaseExportingMetricReader(new Exporter(this))).Build();
         _latest = new(time.GetTimestamp(), [], [], []);
         _readings = new([_latest]);
         _timer = time.CreateTimer(static meter => ((TrafficMeter)meter!).Remember(), this, HistoryStep, HistoryStep);
@@ -93,7 +98,14 @@ public sealed class TrafficMeter : IDisposable
     }
 
     /// <inheritdoc />
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        lock (_lock)
+        {
+            _provider.Dispose();
+        }
+    }
 
     private static bool IsForRows(Kind kind) => s_reads.Contains(kind.Operation) || s_writes.Contains(kind.Operation);
 
@@ -135,35 +147,27 @@ public sealed class TrafficMeter : IDisposable
         return new(before, now, _time.GetElapsedTime(before.At, now.At));
     }
 
-    private Reading Count() => new(
-        _time.GetTimestamp(),
-        Count(Requests, static tags => new Kind(Tag(tags, "operation"), Tag(tags, "outcome"), Tag(tags, "wan_round_trips"))),
-        Count(Served, static tags => (Tag(tags, "region"), Tag(tags, "served_region"))),
-        Count(Staleness, static tags => Tag(tags, "region")));
-
-    // Several nodes may have series with the same key.
-    private Dictionary<TKey, Buckets> Count<TKey>(string instrument, Func<KeyValuePair<string, object?>[], TKey> keyOf)
-        where TKey : notnull
+    private Reading Count()
     {
-        var counts = new Dictionary<TKey, Buckets>();
-        foreach (var series in _metrics.Find(instrument))
-        {
-            foreach (var (tags, one) in series.Tagged)
-            {
-                lock (one)
-                {
-                    var key = keyOf(tags);
-                    var own = new Buckets(series.Bounds, series.IsHistogram ? [.. one.Buckets] : [(long)one.Total]);
-                    counts[key] = counts.TryGetValue(key, out var others) ? own.Plus(others) : own;
-                }
-            }
-        }
-
-        return counts;
+        // The provider calls the exporter on this thread, which fills the reading.
+        var reading = _collecting = new(_time.GetTimestamp(), [], [], []);
+        _provider.ForceFlush();
+        _collecting = null;
+        return reading;
     }
 
-    private static string Tag(KeyValuePair<string, object?>[] tags, string name) =>
-        Array.Find(tags, tag => tag.Key == name).Value?.ToString() ?? "";
+    // Leaves out the name of the node, so that the measurements of all nodes are added up.
+    private static MetricStreamConfiguration ViewOf(Instrument instrument)
+    {
+        if (instrument.Name is not (Requests or Served or Staleness))
+        {
+            return MetricStreamConfiguration.Drop;
+        }
+
+        var view = instrument.Name == Served ? new MetricStreamConfiguration() : GeoTelemetry.BucketsOf(instrument);
+        view.TagKeys = instrument.Name == Requests ? ["operation", "outcome", "wan_round_trips"] : ["region", "served_region"];
+        return view;
+    }
 
     private static RequestTraffic Describe(Kind kind, Buckets buckets, double seconds) => new(
         kind.Operation, kind.Outcome, kind.WanRoundTrips, Math.Round(buckets.Total / seconds, 2), buckets.QuantileMs(0.5),
@@ -171,10 +175,57 @@ public sealed class TrafficMeter : IDisposable
 
     private sealed record Kind(string Operation, string Outcome, string WanRoundTrips);
 
+    private sealed class Exporter(TrafficMeter meter) : BaseExporter<Metric>
+    {
+        public override ExportResult Export(in Batch<Metric> batch)
+        {
+            foreach (var metric in batch)
+            {
+                foreach (var point in metric.GetMetricPoints())
+                {
+                    meter._collecting?.Add(metric.Name, point);
+                }
+            }
+
+            return ExportResult.Success;
+        }
+    }
+
     // The counters at one time.
     private sealed record Reading(
         long At, Dictionary<Kind, Buckets> Requests, Dictionary<(string From, string To), Buckets> Regions,
-        Dictionary<string, Buckets> Staleness);
+        Dictionary<string, Buckets> Staleness)
+    {
+        public void Add(string instrument, MetricPoint point)
+        {
+            var tags = point.Tags;
+            switch (instrument)
+            {
+                case TrafficMeter.Requests:
+                    Requests[new(Tag("operation"), Tag("outcome"), Tag("wan_round_trips"))] = Buckets.Of(point);
+                    break;
+                case Served:
+                    Regions[(Tag("region"), Tag("served_region"))] = new([], [point.GetSumLong()]);
+                    break;
+                default:
+                    Staleness[Tag("region")] = Buckets.Of(point);
+                    break;
+            }
+
+            string Tag(string name)
+            {
+                foreach (var (key, value) in tags)
+                {
+                    if (key == name)
+                    {
+                        return value?.ToString() ?? "";
+                    }
+                }
+
+                return "";
+            }
+        }
+    }
 
     // The measurements between two readings.
     private sealed class Interval(Reading before, Reading now, TimeSpan length)
@@ -207,6 +258,19 @@ public sealed class TrafficMeter : IDisposable
     private sealed record Buckets(IReadOnlyList<double> Bounds, ImmutableArray<long> Counts)
     {
         public long Total { get; } = Counts.Sum();
+
+        public static Buckets Of(MetricPoint histogram)
+        {
+            var (bounds, counts) = (new List<double>(), new List<long>());
+            foreach (var bucket in histogram.GetHistogramBuckets())
+            {
+                bounds.Add(bucket.ExplicitBound);
+                counts.Add(bucket.BucketCount);
+            }
+
+            // The last bound is infinity.
+            return new(bounds[..^1], [.. counts]);
+        }
 
         public Buckets Plus(Buckets other) => new(Bounds, [.. Counts.Zip(other.Counts, static (one, two) => one + two)]);
 

@@ -13,7 +13,6 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
     private readonly ConcurrentDictionary<(string From, string To), LatencyInfo> _latencies = new();
     private readonly DemoCluster _cluster;
     private readonly Pulse _pulse;
-    private readonly MetricsCollector _metrics;
     private DateTimeOffset _latenciesAt;
     private DemoNode _watched;
 
@@ -24,8 +23,7 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
         _cluster = cluster;
         _watched = cluster.Nodes[0];
         _pulse = new(cluster);
-        _metrics = new(cluster.Nodes.Select(static node => new MeterScope(node.Silo.Metrics.Scope!)));
-        Traffic = new(_metrics, TimeProvider.System);
+        Traffic = new(cluster.Nodes.Select(static node => new MeterScope(node.Silo.Metrics.Scope!)), TimeProvider.System);
     }
 
     /// <inheritdoc />
@@ -102,7 +100,6 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
     {
         _pulse.Dispose();
         Traffic.Dispose();
-        _metrics.Dispose();
     }
 
     private bool IsConnected(DemoNode node)

@@ -20,7 +20,7 @@ public sealed class KeyExpiryTests : IDisposable
             _keys.Path, _keys.Add("admin", "admin:*"),
             services: services => services.AddSingleton<TimeProvider>(_clock).AddSingleton<ILoggerProvider>(log));
         Task<Reply> SendAsync(string text) => api.SendAsync("GET", "/v1/nodes", null as string, ("Authorization", $"Bearer {text}"));
-        Assert.Contains("\norleansgeo_api_key_remaining_seconds 1296000\n", (await api.SendAsync("GET", "/metrics")).Text);
+        Assert.Contains("\norleansgeo_api_key_remaining_seconds{} 1296000\n", (await api.SendAsync("GET", "/metrics")).Text);
         _clock.FireAll(ExpiringKeys.Period);
         Assert.Empty(log.Warnings);
         _clock.FireAll(ExpiringKeys.Period);

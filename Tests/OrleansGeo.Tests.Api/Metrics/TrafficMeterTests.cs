@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
-using OrleansGeo.Api.Observability;
 using OrleansGeo.Api.Watching;
 
 namespace OrleansGeo.Tests.Api.Metrics;
@@ -12,9 +11,8 @@ public sealed class TrafficMeterTests
     {
         using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = services.GetRequiredService<IMeterFactory>();
-        using var metrics = new MetricsCollector(factory, []);
         var requests = factory.Create("OrleansGeo").CreateHistogram<double>("orleansgeo.gateway.request.duration", "s");
-        var meter = new TrafficMeter(metrics, TimeProvider.System);
+        using var meter = new TrafficMeter([new(factory)], TimeProvider.System);
         Assert.Empty(meter.Read().Requests);
         for (var i = 0; i < 100; i++)
         {
@@ -37,13 +35,12 @@ public sealed class TrafficMeterTests
     {
         using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = services.GetRequiredService<IMeterFactory>();
-        using var metrics = new MetricsCollector(factory, []);
         var meter = factory.Create("OrleansGeo");
         var requests = meter.CreateHistogram<double>("orleansgeo.gateway.request.duration", "s");
         var served = meter.CreateCounter<long>("orleansgeo.gateway.served");
         var staleness = meter.CreateHistogram<double>("orleansgeo.gateway.read.staleness", "s");
         var time = new HandTime();
-        using var traffic = new TrafficMeter(metrics, time);
+        using var traffic = new TrafficMeter([new(factory)], time);
         for (var i = 0; i < 200; i++)
         {
             Record("n1", "ok");

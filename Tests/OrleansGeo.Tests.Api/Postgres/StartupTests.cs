@@ -90,11 +90,11 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     {
         await using var host = await PostgresHost.StartAsync(shop, services => services
             .AddSingleton(new PostgresLimits { ConnectionsMax = ofNode }).AddSingleton(new CallerLimits { ConnectionsMax = ofAddress }));
-        var metrics = host.App.Services.GetRequiredService<MetricsCollector>();
+        var metrics = host.App.Services.GetRequiredService<PrometheusEndpoint>();
         await using var first = await host.ConnectAsync();
         await using var second = await RawClient.OpenAsync(host.Port);
         Assert.EndsWith("FATAL 53300, closed", await second.Startup("user", "shop").ReadAsync(), StringComparison.Ordinal);
-        Assert.Contains("\norleansgeo_sql_connections 1\n", metrics.Render(), StringComparison.Ordinal);
+        Assert.Contains("\norleansgeo_sql_connections{} 1\n", metrics.Render(), StringComparison.Ordinal);
         Assert.Contains("\norleansgeo_sql_connection_errors_total{sqlstate=\"53300\"} 1\n", metrics.Render(), StringComparison.Ordinal);
     }
 

@@ -47,7 +47,7 @@ public sealed class TelemetryTests
     {
         await using var cluster = await StartAsync();
         var silo = cluster.Silos[1];
-        using var collector = new MetricsCollector(silo.ServiceProvider.GetRequiredService<IMeterFactory>(), []);
+        using var collector = new PrometheusEndpoint([new(silo.ServiceProvider.GetRequiredService<IMeterFactory>())]);
         await Eventually.HoldsAsync("the silo reports requests and messages", async () =>
         {
             Ok(await PutAsync(StoreOn(silo), "a", 1));
@@ -59,7 +59,7 @@ public sealed class TelemetryTests
 
         // The other meters belong to the process.
         var shown = collector.Render().Split('\n').Where(MetricsList.IsOfNode).ToArray();
-        Assert.All(shown, line => Assert.Contains($"{{node=\"{silo.Name}\",", line, StringComparison.Ordinal));
+        Assert.All(shown, line => Assert.Contains($"node=\"{silo.Name}\",", line, StringComparison.Ordinal));
     }
 
     private static object? Node(Activity span) => span.GetTagItem("orleansgeo.node");

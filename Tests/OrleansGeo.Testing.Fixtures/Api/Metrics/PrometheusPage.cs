@@ -9,7 +9,7 @@ public sealed record Sample(string Name, ImmutableArray<(string Name, string Val
     public string? this[string label] => Labels.FirstOrDefault(one => one.Name == label).Value;
 }
 
-/// <summary>A metric family: the samples after one HELP and TYPE.</summary>
+/// <summary>A metric family: the samples after one TYPE and its HELP.</summary>
 public sealed record Family(string Name, string Kind, string Help, ImmutableArray<Sample> Samples);
 
 /// <summary>Parses a page in the Prometheus text format 0.0.4 strictly: any deviation from the format is an error.</summary>
@@ -62,17 +62,18 @@ public sealed partial class PrometheusPage
     private void TakeComment(Match comment)
     {
         var (word, name, rest) = (comment.Groups["word"].Value, comment.Groups["name"].Value, comment.Groups["rest"].Value);
-        if (word == "HELP")
+        if (word == "TYPE")
         {
             EndFamily();
-            (_name, _help) = (name, Unescape(rest));
+            Assert.Contains(rest, (string[])["counter", "gauge", "histogram"]);
+            (_name, _kind) = (name, rest);
             return;
         }
 
         Assert.Equal(_name, name);
-        Assert.Null(_kind);
-        Assert.Contains(rest, (string[])["counter", "gauge", "histogram"]);
-        _kind = rest;
+        Assert.Null(_help);
+        Assert.Empty(_samples);
+        _help = Unescape(rest);
     }
 
     private bool BelongsHere(string name) => _kind switch
@@ -90,7 +91,7 @@ public sealed partial class PrometheusPage
         }
 
         Assert.NotNull(_kind);
-        var family = new Family(_name, _kind, _help!, _samples.ToImmutable());
+        var family = new Family(_name, _kind, _help ?? "", _samples.ToImmutable());
         Assert.True(_families.TryAdd(_name, family), $"{_name} occurs twice on the page");
         var keys = family.Samples.Select(static one => one.Name + string.Join(',', one.Labels.Order()));
         Assert.Equal(family.Samples.Length, keys.Distinct(StringComparer.Ordinal).Count());

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.IO.Enumeration;
 using System.Runtime.CompilerServices;
 using System.Text;
 using OrleansGeo.Api.Observability;
@@ -98,7 +99,7 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
         {
             listener.InstrumentPublished = (instrument, _) =>
             {
-                if (MetricsCollector.IsShown(instrument.Meter.Name))
+                if (GeoTelemetry.Meters.Any(meter => FileSystemName.MatchesSimpleExpression(meter, instrument.Meter.Name)))
                 {
                     published[instrument.Name] = Describe(instrument);
                 }
@@ -110,7 +111,8 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
         Assert.Equal(published.Keys, listed.Keys.Order(StringComparer.Ordinal));
         foreach (var (name, is_) in published)
         {
-            Assert.Equal((is_.Name, is_.Kind, is_.Unit), (listed[name].Name, listed[name].Kind, listed[name].Unit));
+            // PrometheusEndpointTests derive the name on the page from these two.
+            Assert.Equal((is_.Kind, is_.Unit), (listed[name].Kind, listed[name].Unit));
             if (name.StartsWith("orleansgeo.", StringComparison.Ordinal))
             {
                 Assert.Equal(is_.Meaning, listed[name].Meaning);
@@ -134,8 +136,7 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
             "Counter" or "ObservableCounter" => "counter",
             _ => "gauge",
         };
-        return new(
-            PrometheusText.Name(instrument), instrument.Name, kind, instrument.Unit ?? "", [], [], instrument.Description ?? "");
+        return new("", instrument.Name, kind, instrument.Unit ?? "", [], [], instrument.Description ?? "");
     }
 
     private async Task MakeTrafficAsync()
