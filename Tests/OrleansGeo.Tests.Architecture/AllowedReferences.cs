@@ -60,7 +60,8 @@ public static class AllowedReferences
 
         // Ranges and Localities must not reference each other.
         ["Ranges"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Storage", "Expressions"],
-        ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Expressions", "Sql.Planning"],
+        ["Localities"] =
+            ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Expressions", "Sql.Planning"],
         ["Schema"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",
