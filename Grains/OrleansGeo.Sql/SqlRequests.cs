@@ -22,11 +22,6 @@ internal sealed class SqlRequests(SqlServices sql)
         return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
     }
 
-    private static bool MayChange(ScriptPart part) => part.Changes || !part.Pieces.IsEmpty;
-
-    private static ImmutableArray<ScriptPart> PiecesOf(ScriptPart part) =>
-        part.RefusalOfPieces is { } refusal ? throw refusal() : part.Pieces;
-
     private static ImmutableArray<byte> HashOf(SqlText text)
     {
         var bytes = new CodecWriter();
@@ -39,18 +34,20 @@ internal sealed class SqlRequests(SqlServices sql)
         try
         {
             var parts = await sql.Scripts.ParseAsync(scope, request.Sql.Text, isPart: scope.ForwardedAs is not null);
-            if (parts.Any(static part => !part.Pieces.IsEmpty) && !await sql.HasDraftsAsync(scope))
+            if (scope.ForwardedAs is { } name)
             {
-                parts = [.. parts.SelectMany(static part => part.Pieces.IsEmpty ? [part] : PiecesOf(part))];
+                return await sql.Transactions.RunAsync(new(scope, request, parts[0], name));
             }
 
-            return scope.ForwardedAs is { } name ? await sql.Transactions.RunAsync(new(scope, request, parts[0], name))
-                : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
-                : ParserNotices.AddTo(
-                    scope.IdempotencyKey is { } key && parts.Any(static part => part.MayChange || MayChange(part))
-                        ? await RunOnceAsync(scope, request, parts, key)
-                        : await RunPartsAsync(scope, request, parts, static _ => RequestName.None),
-                    parts);
+            if (RefusalOf(scope, request, parts) is { } refusal)
+            {
+                return scope.Fail<SqlResults>(refusal);
+            }
+
+            var running = scope.IdempotencyKey is { } key && parts.Any(static part => part.MayChange || part.NeedsDraft)
+                ? RunOnceAsync(scope, request, parts, key)
+                : RunPartsAsync(scope, request, parts, static _ => RequestName.None);
+            return ParserNotices.AddTo(await running, parts);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Sql.Text) is { } error)
         {
@@ -58,10 +55,10 @@ internal sealed class SqlRequests(SqlServices sql)
         }
     }
 
-    private async ValueTask<GeoError?> RefusalOfAsync(RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts)
+    private GeoError? RefusalOf(RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts)
     {
         var writes = parts.Any(static part => part.FirstWritten is not null);
-        var first = parts.FirstOrDefault(MayChange);
+        var first = parts.FirstOrDefault(static part => part.Changes || part.NeedsDraft);
         if (writes && CallerStore.RefusalOfWrites(request) is { } refusal)
         {
             foreach (var part in parts)
@@ -72,9 +69,8 @@ internal sealed class SqlRequests(SqlServices sql)
             return refusal;
         }
 
-        return first is null ? null
-            : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
-            : await sql.RefusalOfVersionAsync(scope);
+        return first is null || request.Bound is ReadBound.StrongRead ? null
+            : SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text);
     }
 
     private async Task<GeoResult<SqlResults>> RunOnceAsync(
@@ -94,20 +90,10 @@ internal sealed class SqlRequests(SqlServices sql)
         var results = ImmutableArray.CreateBuilder<SqlResult>();
         var (done, unrecorded) = (default(GeoResult<SqlResults>), default(GeoResult<SqlResults>));
         var (executed, completed, bytes) = (0, 0, 0L);
-        for (var i = 0; i < parts.Length; i++)
+        foreach (var part in parts)
         {
-            var (part, meter) = (parts[i], new WorkMeter(_core, scope));
-            done = bytes > RequestRun.ResultBytesMax ? scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
-                : part.Pieces.IsEmpty ? await RunPartAsync(new(scope, request, part, nameOf(part)))
-                : await new RequestBlock(sql, new(scope, request, part, nameOf(part))).RunAsync(nameOf);
-            if (done is null)
-            {
-                // An attempt from before the upgrade has begun with the pieces.
-                parts = parts.RemoveAt(i).InsertRange(i, PiecesOf(part));
-                i--;
-                continue;
-            }
-
+            var meter = new WorkMeter(_core, scope);
+            done = await RunPartAsync(new(scope, request, part, nameOf(part)), bytes);
             sql.Truncations.Add(scope, request.Database, part, done.Error);
             var succeeded = done.Value?.Items ?? [];
             meter.Count(sql.Statements, request.Database, part.Statements.AsSpan(), static one => one.Fingerprint, succeeded.AsSpan());
@@ -147,9 +133,19 @@ internal sealed class SqlRequests(SqlServices sql)
     }
 
     // SHOW reads only the catalog, which the transaction does not change. So it runs first, and nothing can fail after the commit.
-    private async Task<GeoResult<SqlResults>> RunPartAsync(PartRequest request)
+    private async Task<GeoResult<SqlResults>> RunPartAsync(PartRequest request, long earlierBytes)
     {
         var (scope, _, part, _) = request;
+        if (earlierBytes > RequestRun.ResultBytesMax)
+        {
+            return scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""));
+        }
+
+        if (part.NeedsDraft)
+        {
+            return await new RequestBlock(sql, request).RunAsync();
+        }
+
         if (part.Queries.Length == part.Statements.Length)
         {
             return await sql.Transactions.RunAsync(request);
@@ -168,7 +164,12 @@ internal sealed class SqlRequests(SqlServices sql)
             return scope.Fail<SqlResults>(error);
         }
 
-        var done = part.Queries.IsEmpty ? scope.Ok(new SqlResults([])) : await sql.Transactions.RunAsync(request);
+        var done = scope.Ok(new SqlResults([]));
+        if (!part.Queries.IsEmpty)
+        {
+            done = await sql.Transactions.RunAsync(request);
+        }
+
         var queried = new Queue<SqlResult>(done.Value?.Items ?? []);
         return !done.IsOk ? done : done with
         {

@@ -130,18 +130,6 @@ internal sealed class SqlServices
         }
     }
 
-    /// <summary>True if all nodes understand drafts.</summary>
-    /// <exception cref="StoreFailedException">The version of the cluster could not be read.</exception>
-    public async ValueTask<bool> HasDraftsAsync(RequestState scope)
-    {
-        var refusal = await Core.RequireVersionAsync(scope, ClusterVersion.Third, "a transaction changes the schema", "sql");
-        return refusal is null || (SqlErrors.AwaitsUpgrade(refusal) ? false : throw new StoreFailedException(refusal));
-    }
-
-    /// <summary>Returns null if all nodes understand the writes of SQL.</summary>
-    public ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) =>
-        Core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL writes", "sql");
-
     private static bool MayHaveLocks(SqlSession session) =>
         session is { Block: { Transaction: not null } or { TableLocks: not null } } or { Link.HasAdvisoryLocks: true };
 }

@@ -57,7 +57,7 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
             return scope.Ok(new SqlCancelAnswer(link is not null));
         }
 
-        if (core.View.Version < ClusterVersion.TaggedFields || scope.IsOver
+        if (scope.IsOver
             || core.View.Nodes.Values.FirstOrDefault(node => node.Id.Value == request.Node) is not { } other || !core.Host.IsLive(other.Id))
         {
             return scope.Ok(new SqlCancelAnswer(WasRunning: false));

@@ -24,7 +24,7 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
     /// <summary>Returns the sessions and locks of some databases.</summary>
     public async Task<ClusterSessions> ListAsync(Func<string, bool> showsDatabase)
     {
-        var (answers, missing) = (await nodes.AskAllAsync(new GetNodeSessions(null), ClusterVersion.Third), nodes.Missing);
+        var (answers, missing) = (await nodes.AskAllAsync(new GetNodeSessions(null)), nodes.Missing);
         return await core.Host.RunBesideAsync(() => new SessionGraph(answers, showsDatabase).ToSessions(missing));
     }
 
@@ -67,5 +67,5 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
     private NodeRecord? NodeOf(int pid) => core.View.Nodes.Values.FirstOrDefault(node => node.Id.Value == WorkOrigin.NodeOf(pid));
 
     private async Task<T?> AskAsync<T>(int pid, StoreRequest<T> question)
-        where T : class => NodeOf(pid) is { } node ? (await nodes.AskAsync(node, question, ClusterVersion.Third)).Value : null;
+        where T : class => NodeOf(pid) is { } node ? (await nodes.AskAsync(node, question)).Value : null;
 }

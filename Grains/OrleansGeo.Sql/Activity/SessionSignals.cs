@@ -40,7 +40,7 @@ internal sealed class SessionSignals(GatewayServices core, OpenConnections conne
         var cancelled = core.Requests.Cancel(origin => origin.Session == session);
         if (!cancelled.IsEmpty && !PlantedBug.Is(BugCancelsOnlyHere))
         {
-            _ = new NodePoll(core, core.Host.NewRequest(s_timeout)).AskAllAsync(new CancelRequests(cancelled), ClusterVersion.Third);
+            _ = new NodePoll(core, core.Host.NewRequest(s_timeout)).AskAllAsync(new CancelRequests(cancelled));
         }
 
         if (ending is not null)

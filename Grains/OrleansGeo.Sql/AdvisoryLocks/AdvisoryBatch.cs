@@ -54,10 +54,9 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             return new([], ending);
         }
 
-        if (_core.Advisory.Find(_link) is null && run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }]
-            && await BeginAsync() is { } unread)
+        if (_core.Advisory.Find(_link) is null && run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }])
         {
-            return new([], unread);
+            _core.Advisory.Add(_link, request.Database);
         }
 
         if (_core.Advisory.Find(_link) is not { } session)
@@ -85,7 +84,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             if (run.Commit != CommitCause.None && outcomes.Error is { Kind: GeoErrorKind.OutcomeUnknown })
             {
                 session.ForbidSentCommits();
-                var mayHaveDraft = block.HasDraft || Array.Exists(run.Queries, query => LargeTruncation.MayApply(_core, query.Part));
+                var mayHaveDraft = block.HasDraft || Array.Exists(run.Queries, query => query.Part.Truncates);
                 session.DelayReleases(mayHaveDraft ? EndDraftsAsync(session.Id) : Task.CompletedTask);
             }
 
@@ -153,18 +152,6 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
         {
             await _core.Advisory.EndAsync(session, reason: null);
         }
-    }
-
-    // Until all nodes are upgraded it begins no session, and the call of the function fails.
-    private async ValueTask<GeoError?> BeginAsync()
-    {
-        var error = await _core.RequireVersionAsync(scope, ClusterVersion.Third, "a statement takes an advisory lock", "sql");
-        if (error is null)
-        {
-            _core.Advisory.Add(_link, request.Database);
-        }
-
-        return SqlErrors.AwaitsUpgrade(error) ? null : error;
     }
 
     // A terminated connection has little time for its last answers. Only its rollback waits.

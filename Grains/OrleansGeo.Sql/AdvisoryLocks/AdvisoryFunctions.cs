@@ -42,7 +42,7 @@ internal sealed class AdvisoryFunctions(PartRun run, GatewayCalls calls)
             StepErrors.Require(connection is not null && request.Part.Inner is not null ? AdvisoryErrors.Unannounced : null);
             throw new SqlException(SqlStates.FeatureNotSupported, connection is null
                 ? $"{function.Name} is not supported in a request; it needs a connection to the port of SQL"
-                : $"{function.Name} needs the SQL port of a node, and all nodes upgraded");
+                : $"{function.Name} needs the SQL port of a node");
         }
 
         if (request.Block == BlockKind.Optimistic)

@@ -64,7 +64,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
     // The node of the connection has checked most of this, but any client can send a step.
     private async Task CheckAsync(DefinitionStatement statement)
     {
-        if (!DefinitionRunner.IsTransactional(statement) || !await sql.HasDraftsAsync(request.Scope))
+        if (!DefinitionRunner.IsTransactional(statement))
         {
             throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Command} cannot be a step of this transaction");
         }

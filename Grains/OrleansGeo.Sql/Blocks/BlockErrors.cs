@@ -27,13 +27,6 @@ internal static class BlockErrors
     public static SqlException NotAlone(string change, int offset) => new(
         SqlStates.ActiveTransaction, $"{change} cannot run inside a transaction block; send the statement alone, without BEGIN", offset);
 
-    /// <summary>Returns the error for a transaction that cannot have both a change of the schema and rows.</summary>
-    public static SqlException NeedsBlock(DefinitionStatement statement) => new(
-        SqlStates.FeatureNotSupported,
-        $"{statement.Command} needs the newest build on all nodes; until then "
-        + (statement is DoStatement ? "send its statements without it" : "use CREATE TABLE and INSERT … SELECT"),
-        statement.Offset);
-
     public static GeoError Lost(string why) =>
         new(GeoErrorKind.Conflict, "transaction-lost", $"the transaction is lost, because {why}; nothing was written: begin it again");
 }

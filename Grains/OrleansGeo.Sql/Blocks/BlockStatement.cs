@@ -166,7 +166,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
     }).RunAsync(large);
 
     private bool AsksForLargeWrite(PartRequest request, GeoError error) =>
-        LargeWriteRules.AskedBy(error) is not null && LargeWriteRules.MayApply(sql.Core, text, request.Part);
+        LargeWriteRules.AskedBy(error) is not null && LargeWriteRules.MayApply(text, request.Part);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> RunQueryAsync(PartRequest request)
@@ -292,7 +292,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         var locksTables = block.IsReadCommitted && request.Part.Statements[0] is QueryStatement { Query: TruncateSyntax }
             && !plan.Tables.All(static table => TemporaryNames.IsTable(table.Spec.Name));
         if ((locksTables || block.Draft is not null || !sql.Core.View.Drafts.IsEmpty)
-            && !await new BlockTables(sql, block, scope).AdmitAsync(plan, locksTables && await sql.HasDraftsAsync(scope)))
+            && !await new BlockTables(sql, block, scope).AdmitAsync(plan, locksTables))
         {
             return await AttemptAsync(request);
         }
@@ -315,8 +315,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         await (plan.FilledAt > block.State.ReadAt ? new BlockTables(sql, block, scope).ReachAsync(plan) : Task.CompletedTask);
-        if (LargeTruncation.MayApply(sql.Core, request.Part)
-            && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)
+        if (request.Part.Truncates && await new LargeTruncation(sql, request, plan).TryInBlockAsync(block) is { } done)
         {
             return done;
         }

@@ -96,7 +96,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     {
         // The node of the connection has checked this, but any client can send a step.
         StepErrors.Require(CallerStore.RefusalOfWrites(request.Whole));
-        if (block.State.Nearby is not null || !await sql.HasDraftsAsync(scope))
+        if (block.State.Nearby is not null)
         {
             throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Tag} cannot be a step of this transaction");
         }

@@ -34,8 +34,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         StepSqlBlock step, ScriptPart[] parts, SqlRemoteState remote)
     {
         var settings = step.Statements[0].Connection!.Settings;
-        if (sql.Core.View.Version < ClusterVersion.Third || step.Step.RollBackTo is not null
-            || SessionSettings.IsSnapshotIsolation(settings)
+        if (step.Step.RollBackTo is not null || SessionSettings.IsSnapshotIsolation(settings)
             || sql.Core.Host.Time.GetElapsedTime(remote.AnsweredAt) > OpenBlock.IdleTimeoutOf(settings) * SilentShare)
         {
             return null;

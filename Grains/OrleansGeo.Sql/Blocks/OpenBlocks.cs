@@ -120,7 +120,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         return await Ended(null);
     }
 
-    // The block is a session of its own if its connection is in a process without a node, or on a node of an older build.
+    // The block is a session of its own if its connection is in a process without a node.
     private WorkOrigin OriginOf(RequestState scope) =>
         scope.Origin.IsConnection ? scope.Origin : new(WorkOrigin.PidOf(sql.Core.Host.Self.Id.Value, 0), scope.Began);
 
@@ -201,7 +201,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         try
         {
             var part = scope.Fork(cancellation.Token);
-            step = CommitSettings.Apply(block, step, sql.Core.View.Version);
+            step = CommitSettings.Apply(block, step);
             var full = step.Request.Statements.IsEmpty ? null : _registry.CheckGrowth(scope, entry);
             answer = await block.StepAsync(part, step, full);
             scope.Join([part]);

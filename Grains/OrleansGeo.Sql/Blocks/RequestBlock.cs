@@ -15,9 +15,6 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 {
-    /// <summary>Test builds only: a block runs although an earlier attempt has committed some of its statements without a draft.</summary>
-    public const string BugRepeatsPieces = "sql.block-repeats-pieces";
-
     /// <summary>Test builds only: a change of the schema that waits for a block does not learn that the block waits too.</summary>
     public const string BugHidesWait = "sql.block-hides-wait";
 
@@ -35,8 +32,6 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
 
     private string Database => request.Whole.Database;
 
-    private ImmutableArray<ScriptPart> Pieces => request.Part.Pieces.IsEmpty ? [request.Part] : request.Part.Pieces;
-
     /// <summary>Waits for an earlier attempt that is such a block, and returns its answer or the error of the search; else null.</summary>
     public async Task<GeoResult<SqlResults>?> FindEarlierAsync()
     {
@@ -47,9 +42,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             : await FindAsync(scope, _receipt);
     }
 
-    /// <summary>Returns the answer; null if an earlier attempt has executed its first change without a block.</summary>
-    /// <param name="nameOf">Returns the name that a piece has in such an attempt.</param>
-    public async Task<GeoResult<SqlResults>?> RunAsync(Func<ScriptPart, RequestName> nameOf)
+    public async Task<GeoResult<SqlResults>> RunAsync()
     {
         var scope = request.Scope;
         var refusal = request.Part.Statements.OfType<DefinitionStatement>().Where(static one => one.Changes)
@@ -62,17 +55,17 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         // A transaction that is rolled back leaves nothing for a repeat to find. After its request it would only keep others waiting.
         if (request.Whole.Sql.Connection is not null || (request.Part.IsRolledBack && !PlantedBug.Is(BugRollbackOutlastsRequest)))
         {
-            return await RepeatAsync(scope, nameOf);
+            return await RepeatAsync(scope);
         }
 
         var run = new LastingRun(_core, scope);
         _waitMax = run.WaitMax;
-        var done = await run.RunAsync(own => RepeatAsync(own, nameOf), unknown =>
+        var done = await run.RunAsync(RepeatAsync, unknown =>
         {
             _hasOutlastedRequest = true;
             return scope.Fail<SqlResults>(unknown);
         });
-        return done is null ? null : done with { Meta = scope.Meta("strong", done.Meta.ReadTimestamp, 0) };
+        return done with { Meta = scope.Meta("strong", done.Meta.ReadTimestamp, 0) };
     }
 
     private static DraftReceipt? ReceiptOf(PartRequest request) =>
@@ -81,11 +74,11 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     private static GeoError ConflictOr(GeoError error) =>
         SqlErrors.IsRollback(error) ? OpenTransactionErrors.Conflict(error.Detail) : error;
 
-    // The caller answers the other statements of a part without pieces.
-    private IEnumerable<ScriptPart> StatementsOf(ScriptPart piece) => (request.Part.Pieces.IsEmpty ? piece.Queries : piece.Statements)
-        .Select(statement => new ScriptPart(piece.First, [statement]) { IsReadOnly = piece.IsReadOnly });
+    // The caller answers the other statements of a part without DDL.
+    private static IEnumerable<ScriptPart> StatementsOf(ScriptPart part) => (part.NeedsDraft ? part.Statements : part.Queries)
+        .Select(statement => new ScriptPart(part.First, [statement]) { IsReadOnly = part.IsReadOnly });
 
-    private bool UsesOnlyRows(ScriptPart? part) => part is { Queries.IsEmpty: false } && !LargeTruncation.MayApply(_core, part);
+    private static bool UsesOnlyRows(ScriptPart? part) => part is { Queries.IsEmpty: false, Truncates: false };
 
     private async Task<GeoResult<SqlResults>?> FindAsync(RequestState scope, DraftReceipt receipt)
     {
@@ -94,21 +87,21 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             : answer is null ? null : RequestRecords.ResultOf(scope, RequestRecords.Decode([.. answer]), at);
     }
 
-    private async Task<GeoResult<SqlResults>?> RepeatAsync(RequestState scope, Func<ScriptPart, RequestName> nameOf)
+    private async Task<GeoResult<SqlResults>> RepeatAsync(RequestState scope)
     {
         for (var round = 0; ; round++)
         {
             _changes.Clear();
-            var done = await AttemptAsync(scope, nameOf, open => ExecuteAsync(scope, open));
+            var done = await AttemptAsync(scope, open => ExecuteAsync(scope, open));
 
             // The draft may have been announced, and then only its end shows that no rows have committed. So another records the error.
             if (_refusalOfCommit is { } refusal)
             {
                 _refusalOfCommit = null;
-                done = await AttemptAsync(scope, nameOf, open => FailAsync(scope, open.Block, refusal));
+                done = await AttemptAsync(scope, open => FailAsync(scope, open.Block, refusal));
             }
 
-            var isConflict = done?.Error is { Kind: GeoErrorKind.Conflict } || GatewayServices.IsOutdated(done?.Error);
+            var isConflict = done.Error is { Kind: GeoErrorKind.Conflict } || GatewayServices.IsOutdated(done.Error);
             if (!isConflict || request.Scope.IsOver)
             {
                 Audit(done);
@@ -123,17 +116,16 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     }
 
     // The caller logs each TRUNCATE with the answer to the request, which may lack the outcome.
-    private void Audit(GeoResult<SqlResults>? done)
+    private void Audit(GeoResult<SqlResults> done)
     {
-        sql.Audit([.. _changes], done?.Error, request.Scope);
-        if (_hasOutlastedRequest && done is not null)
+        sql.Audit([.. _changes], done.Error, request.Scope);
+        if (_hasOutlastedRequest)
         {
             sql.Truncations.Add(request.Scope, Database, request.Part, done.Error);
         }
     }
 
-    private async Task<GeoResult<SqlResults>?> AttemptAsync(
-        RequestState scope, Func<ScriptPart, RequestName> nameOf, Func<Entry, Task<GeoResult<SqlResults>>> execute)
+    private async Task<GeoResult<SqlResults>> AttemptAsync(RequestState scope, Func<Entry, Task<GeoResult<SqlResults>>> execute)
     {
         var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Defaults.Clock.Read() }, scope.Began, request.Whole.Sql.Caller)
         {
@@ -141,13 +133,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         };
         try
         {
-            var known = await BeginAsync(scope, open);
-            if (known is not null || (_receipt is not null && await HasBegunInPiecesAsync(scope, nameOf)))
-            {
-                return known;
-            }
-
-            return await execute(open);
+            return await BeginAsync(scope, open) ?? await execute(open);
         }
         catch (StoreFailedException failure)
         {
@@ -189,35 +175,10 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     private void Register(Entry open) =>
         StepErrors.Require(_core.Transactions.TryAdd(request.Scope, open, request.Whole.Sql.CallerOpenMax));
 
-    // The pieces run in their order, so only the first one that leaves a record needs a look. A setval leaves none.
-    private async Task<bool> HasBegunInPiecesAsync(RequestState scope, Func<ScriptPart, RequestName> nameOf)
-    {
-        if (PlantedBug.Is(BugRepeatsPieces))
-        {
-            return false;
-        }
-
-        var first = Pieces.First(
-            static piece => piece is { FirstWritten: not null } or { Statements: [DefinitionStatement { Changes: true }] });
-        var alone = request with { Scope = scope.Fork(s_commitTimeout), Part = first, Name = nameOf(first) };
-        var hasBegun = first.Statements is [DefinitionStatement definition]
-            ? !await new StatementOrigins(_core, sql.DefinitionOf(alone)).TryMarkBlockAsync(definition)
-            : await IsRecordedAsync(alone);
-        scope.Join([alone.Scope]);
-        return hasBegun;
-    }
-
-    private async Task<bool> IsRecordedAsync(PartRequest alone)
-    {
-        var found = await new RequestRecords(_core, sql.Rows).FindAnywhereAsync(alone);
-        var isRecorded = found?.Error is not { } error || error.Code == SqlErrors.Code || TransactionRefusals.IsCommitted(error);
-        return isRecorded ? found is not null : throw new StoreFailedException(found!.Error!);
-    }
-
     private async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, Entry open)
     {
         var (block, results, bytes) = (open.Block, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
-        foreach (var part in Pieces.SelectMany(StatementsOf))
+        foreach (var part in StatementsOf(request.Part))
         {
             var (result, error) = bytes > RequestRun.ResultBytesMax ? (null, SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
                 : await RunAsync(scope, open, part);
@@ -334,7 +295,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     {
         if (_receipt is not null)
         {
-            var answer = RequestRecords.Encode(outcome, bytes, mayShowRows: !Domicile.Restricts(_core, Database), _core.View.Version);
+            var answer = RequestRecords.Encode(outcome, bytes, mayShowRows: !Domicile.Restricts(_core, Database));
             block.Draft!.NoteReceipt(_receipt with { Answer = answer });
         }
     }

@@ -85,8 +85,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         }
 
         StepErrors.Require(RefusalOf(request, statement));
-        var hasDrafts = statement is not DatabaseStatement && await sql.HasDraftsAsync(request.Scope);
-        var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement), hasDrafts);
+        var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement));
         TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
         var user = request.Scope.Options.SignedIn ?? request.Connection?.User;
         var context = ContextOf(NowOf(request.Connection, origin.At), origin.Region, SessionTimes.Of(request.Connection), user: user);
@@ -101,9 +100,12 @@ internal sealed class DefinitionRunner(SqlServices sql)
             return await RunAsync(request, statement);
         }
 
-        return await new PlanRun(sql, request, plan, origin).TryRunAsync() is { } notices
-            ? new([], []) { Command = statement.Command, Notices = [.. notices] }
-            : await RunAsync(request, statement);
+        if (await new PlanRun(sql, request, plan, origin) { MayDraft = statement is not DatabaseStatement }.TryRunAsync() is { } notices)
+        {
+            return new([], []) { Command = statement.Command, Notices = [.. notices] };
+        }
+
+        return await RunAsync(request, statement);
     }
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps

@@ -28,11 +28,6 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
 
     private bool WasReplaced => plan.Truncated.Any(static table => table.Lineage is not null);
 
-    /// <summary>True for a part with a TRUNCATE, in a cluster that can replace tables.</summary>
-    public static bool MayApply(GatewayServices core, ScriptPart part) =>
-        part.FirstWritten is not null && part.Queries.Any(static one => SyntaxOf(one) is not null)
-        && core.View.Version >= ClusterVersion.Third;
-
     /// <summary>
     /// Executes a whole transaction, as a block if its tables are large. Attempts of one request may find different sizes, so the record of
     /// the request decides: it holds either the outcome of deleting the rows, or the mark that sends every attempt to the block.
@@ -58,7 +53,7 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
 
         // The block raises the versions of its tables, and must not be refused for the older ones when it begins again.
         _scope.ForgetTables();
-        return await block.RunAsync(_ => request.Name) ?? _scope.Fail<SqlResults>(RequestState.UnknownOutcome);
+        return await block.RunAsync();
     }
 
     /// <summary>Executes the statement in a block. Returns null if its rows are to be deleted.</summary>

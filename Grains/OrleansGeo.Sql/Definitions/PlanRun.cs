@@ -6,8 +6,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Executes the plan of a statement that is a transaction of its own. Its changes of tables take effect together, as a draft. A single
-/// change that is atomic by itself is a call of the store, and so is each change of a database or of placement. In a cluster with older
-/// nodes, all steps are such calls.
+/// change that is atomic by itself is a call of the store, and so is each change of a database or of placement.
 /// </summary>
 /// <param name="sql">The parts of SQL.</param>
 /// <param name="request">The circumstances of the statement.</param>
@@ -26,6 +25,9 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private bool _hasChanged;
     private bool _isInLastStep;
 
+    /// <summary>False for a statement about a database, whose steps are all calls of the store.</summary>
+    public required bool MayDraft { get; init; }
+
     /// <summary>Returns the notices; null if nothing was done, and the statement must be planned again.</summary>
     public async Task<List<string>?> TryRunAsync()
     {
@@ -36,7 +38,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         }
         catch (SqlException failure) when (!_hasChanged && plan.NeedsRewrite(failure))
         {
-            return await new PlanRun(sql, request, await sql.Planning.RunAsync(_scope, plan.WithRewrite!), origin).TryRunAsync();
+            var rewriting = await sql.Planning.RunAsync(_scope, plan.WithRewrite!);
+            return await new PlanRun(sql, request, rewriting, origin) { MayDraft = MayDraft }.TryRunAsync();
         }
         catch (SqlException failure) when (!_hasChanged && failure.State == SqlStates.SerializationFailure
             && request.IdempotencyKey is null && !_scope.IsOver)
@@ -48,10 +51,10 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private async Task RunAsync()
     {
         // A draft would wait for the end of a build that the statement is to cancel.
-        DefinitionStep[] steps = [.. plan.Steps.OrderBy(step => !(origin.MayDraft && CancelsBuild(step)))];
+        DefinitionStep[] steps = [.. plan.Steps.OrderBy(step => !CancelsBuild(step))];
         for (var first = 0; first < steps.Length;)
         {
-            var drafted = origin.MayDraft ? DraftedOf(steps[first..]) : [];
+            var drafted = MayDraft ? DraftedOf(steps[first..]) : [];
             _isInLastStep = first == steps.Length - 1;
             try
             {

@@ -12,9 +12,6 @@ namespace OrleansGeo.Sql;
 /// <param name="View">A catalog with its tables.</param>
 internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, SystemView View)
 {
-    /// <summary>True if the cluster could read a draft then. A repetition must take the same way, to find what was done.</summary>
-    public bool MayDraft { get; init; }
-
     /// <summary>Returns a table of the database by its stored name, or null.</summary>
     public TableInfo? FindTable(string name) =>
         View.Tables.TryGetValue((Database!.Spec.Name, name), out var table) ? HeldTables.WithoutHold(table.Info) : null;
@@ -33,19 +30,12 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     /// <summary>Test builds only: a statement does not wait for a commit of DDL of which its node has not heard yet.</summary>
     public const string BugTrustsView = "sql.definition-trusts-view";
 
-    // Follows the region in the mark of a statement that may use a draft.
-    private const char DraftSuffix = '\0';
-
-    // Follows it in the mark of the first statement of a RequestBlock.
-    private const char BlockSuffix = '\u0001';
+    // Follows the region in a mark.
+    private const char Suffix = '\0';
 
     private readonly RequestState _scope = request.Scope;
 
-    /// <summary>Marks the first statement of a block. Returns false if an earlier attempt has begun to execute it alone.</summary>
-    public async Task<bool> TryMarkBlockAsync(DefinitionStatement statement) =>
-        (await MarkAsync(request.IdempotencyKey!, statement.Text, core.Host.Self.Region + BlockSuffix)).First.EndsWith(BlockSuffix);
-
-    public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database, bool mayDraft)
+    public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database)
     {
         // The client may have read rows of a transaction whose definitions are not published yet, and this node may not know of it.
         if (!PlantedBug.Is(BugTrustsView))
@@ -57,11 +47,11 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
         StatementOrigin origin;
         if (request.IdempotencyKey is { } key && !PlantedBug.Is(BugPlansAgain))
         {
-            origin = await RecallAsync(database, key, statement.Text, mayDraft);
+            origin = await RecallAsync(database, key, statement.Text);
         }
         else
         {
-            origin = Present(database, core.Host.WallTime, core.Host.Self.Region) with { MayDraft = mayDraft };
+            origin = Present(database, core.Host.WallTime, core.Host.Self.Region);
         }
 
         return origin.Database is not null || statement is DatabaseStatement
@@ -69,14 +59,18 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
             : throw new StoreFailedException(CatalogReader.NoDatabase(database));
     }
 
-    private async Task<StatementOrigin> RecallAsync(string database, string key, string text, bool mayDraft)
+    private async Task<StatementOrigin> RecallAsync(string database, string key, string text)
     {
-        var (written, first) = await MarkAsync(key, text, mayDraft ? core.Host.Self.Region + DraftSuffix : core.Host.Self.Region);
-        StepErrors.Require(first.EndsWith(BlockSuffix) ? IdempotencyTable.Mismatch : await core.AwaitViewAsync(_scope, written.Index));
+        var (written, first) = await MarkAsync(key, text, core.Host.Self.Region + Suffix);
+        StepErrors.Require(await core.AwaitViewAsync(_scope, written.Index));
         var at = written.Version;
-        var (region, isPresent) = (first.TrimEnd(DraftSuffix), !written.Replayed && IsUnchangedSince(database, at));
-        var origin = isPresent ? Present(database, at, region) : await ReadAsync(database, at, region);
-        return origin with { MayDraft = first.EndsWith(DraftSuffix) };
+        var (region, isPresent) = (first.TrimEnd(Suffix), !written.Replayed && IsUnchangedSince(database, at));
+        if (isPresent)
+        {
+            return Present(database, at, region);
+        }
+
+        return await ReadAsync(database, at, region);
     }
 
     // The range stores the outcome of a write under its request id. So a repeat gets the timestamp and the value of the first attempt.

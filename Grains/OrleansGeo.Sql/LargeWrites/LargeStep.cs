@@ -24,8 +24,7 @@ internal sealed class LargeStep(
 
     public async Task<SqlResult> RunAsync(SqlLargeWrite large)
     {
-        StepErrors.Require(await sql.Core.RefreshOldVersionAsync(_scope, ClusterVersion.Third));
-        if (!LargeWriteRules.MayApply(sql.Core, request.Whole.Sql, request.Part))
+        if (!LargeWriteRules.MayApply(request.Whole.Sql, request.Part))
         {
             throw new SqlException(SqlStates.ProtocolViolation, "this statement cannot be a large write");
         }

@@ -43,14 +43,14 @@ internal static class LargeWriteRules
 
     /// <summary>Adds the values that the statement has taken from sequences to such an error, so that they leave no gap.</summary>
     public static GeoError WithUnused(GeoError error, PartRun run) =>
-        MayApply(run.Core, run.Request.Whole.Sql, run.Request.Part) && run.Taken.Export() is [_, ..] unused
+        MayApply(run.Request.Whole.Sql, run.Request.Part) && run.Taken.Export() is [_, ..] unused
             ? SqlErrors.With(error, UnusedFact, unused)
             : error;
 
-    /// <summary>True for a write of a connection, in a cluster that can replace tables.</summary>
-    public static bool MayApply(GatewayServices core, SqlText text, ScriptPart part) =>
+    /// <summary>True for a write of a connection.</summary>
+    public static bool MayApply(SqlText text, ScriptPart part) =>
         part is { FirstWritten: not null, Statements: [QueryStatement { Query: not TruncateSyntax }] } && text.Connection is not null
-        && core.View.Version >= ClusterVersion.Third && !part.IsWithinStatement;
+        && !part.IsWithinStatement;
 
     /// <summary>Returns the error for a write that is too large for a transaction, and that cannot be made in chunks.</summary>
     public static SqlException Refusal(string why) =>
@@ -73,7 +73,7 @@ internal static class LargeWriteRules
     /// <summary>Returns the error that ends an ordinary statement with so many changes; null if it continues.</summary>
     public static async Task<GeoError?> CheckAsync(PartRun run, OpenTransaction state, int changes, long bytes)
     {
-        if (!MayApply(run.Core, run.Request.Whole.Sql, run.Request.Part))
+        if (!MayApply(run.Request.Whole.Sql, run.Request.Part))
         {
             return null;
         }

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>Sends a statement of a connection as a <see cref="LargeStep"/>, and then the rest of its batch.</summary>
-internal sealed class LargeWriteSteps(GatewayServices core, RequestState scope, SessionTransaction transaction)
+internal sealed class LargeWriteSteps(SessionTransaction transaction)
 {
     /// <summary>True if a statement has ended because it should be a large write.</summary>
     public static bool IsAsked(SessionQuery[] queries, QueryOutcomes outcomes) =>
@@ -11,12 +11,7 @@ internal sealed class LargeWriteSteps(GatewayServices core, RequestState scope, 
     public async Task<QueryOutcomes> ContinueAsync(SessionAction.Run run, QueryOutcomes before)
     {
         var next = before.Results.Length;
-        if (await RefreshVersionAsync() is { } unknown)
-        {
-            return before with { Error = unknown };
-        }
-
-        if (!LargeWriteRules.MayApply(core, run.Queries[next].Sql, run.Queries[next].Part))
+        if (!LargeWriteRules.MayApply(run.Queries[next].Sql, run.Queries[next].Part))
         {
             return before;
         }
@@ -35,25 +30,10 @@ internal sealed class LargeWriteSteps(GatewayServices core, RequestState scope, 
     /// <summary>Executes a COPY with one piece of its data. The batch pauses unless that is the last.</summary>
     public async Task<QueryOutcomes> CopyAsync(SessionQuery copy, SqlCopyData data)
     {
-        if (await RefreshVersionAsync() is { } unknown)
-        {
-            return new([], unknown);
-        }
-
-        if (!LargeWriteRules.MayApply(core, copy.Sql, copy.Part))
-        {
-            var refusal = data.Rows is null ? LargeWriteRules.Refusal("not all nodes have the newest build")
-                : new(SqlStates.WrongObjectState, "an atomic import needs the newest build on all nodes");
-            return new([], SqlErrors.Of(refusal, ""));
-        }
-
         var outcomes = await transaction.RunLargeAsync(copy, new(IsOptional: false, data.Piece, data.HasMore));
         return outcomes with { IsPaused = data.HasMore && outcomes.Error is null };
     }
 
     private static QueryOutcomes After(QueryOutcomes earlier, QueryOutcomes later) =>
         later with { Results = earlier.Results.AddRange(later.Results) };
-
-    private async Task<GeoError?> RefreshVersionAsync() =>
-        await core.RefreshOldVersionAsync(scope, ClusterVersion.Third) is { } error ? SqlErrors.WithState(error) : null;
 }

@@ -138,7 +138,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         bound = past?.Bound ?? bound;
         past ??= OldestOf(bound) is { } oldest ? new(bound, oldest) : null;
         var facts = FactsOf(CatalogAt(bound, past), context.Parameters, ParameterKnowledge.Exact);
-        var plan = new PartPlan(part, facts, ParameterTypes, context, node.View.Version, node.Block);
+        var plan = new PartPlan(part, facts, ParameterTypes, context, node.Block);
         var prepared = Prepared(plan, context, bound);
         past?.Check(plan, node.View, request.Database);
         return prepared;
@@ -164,7 +164,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             var facts = FactsOf(CatalogAt(ReadBound.Strong), typical ?? [], knowledge);
 
             // The plan serves in and outside of blocks. A block that cannot send its fragments ignores them.
-            plan = new(part, facts, ParameterTypes, context, node.View.Version, BlockKind.None);
+            plan = new(part, facts, ParameterTypes, context, BlockKind.None);
         }
         catch (SqlException)
         {

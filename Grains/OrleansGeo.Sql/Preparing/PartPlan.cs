@@ -11,8 +11,7 @@ internal sealed class PartPlan
 {
     /// <summary>Binds and plans.</summary>
     /// <exception cref="SqlException">A statement is wrong.</exception>
-    public PartPlan(
-        ScriptPart part, StoreFacts facts, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version, BlockKind block)
+    public PartPlan(ScriptPart part, StoreFacts facts, SqlType[] parameterTypes, EvaluationContext context, BlockKind block)
     {
         var catalog = facts.Catalog;
         var isTransaction = block != BlockKind.None || part is not { FirstWritten: null, Inner: null };
@@ -21,9 +20,9 @@ internal sealed class PartPlan
             Facts = facts,
             Values = facts.Values,
             DescribeScan = scan => ScanRegions.Describe(scan, context),
-            PushesDown = version >= ClusterVersion.TaggedFields && block != BlockKind.Optimistic,
+            PushesDown = block != BlockKind.Optimistic,
             TakesFragments = (scan, writesOrLocks) => PastDefinitions.DroppedIn(scan) is null && StoreFragments.AreTakenBy(scan)
-                && (!(isTransaction || writesOrLocks) || StoreFragments.AreSentInTransaction(scan, version)),
+                && (!(isTransaction || writesOrLocks) || StoreFragments.AreSentInTransaction(scan)),
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion, DatabaseRegions) = (context.ParameterCasts, catalog.CallerRegion, catalog.Regions);

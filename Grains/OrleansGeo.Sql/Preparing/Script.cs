@@ -17,14 +17,8 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>The parameters of its template that must be literals again, because an index depends on their values.</summary>
     public ImmutableArray<int> NeededLiterals { get; init; } = [];
 
-    /// <summary>
-    /// Empty unless it is a transaction with changes of the schema and other statements. These are then its parts for a cluster without
-    /// drafts, where each such change commits the statements before it.
-    /// </summary>
-    public ImmutableArray<ScriptPart> Pieces { get; init; } = [];
-
-    /// <summary>The error if it cannot be executed as <see cref="Pieces"/>; else null.</summary>
-    public Func<SqlException>? RefusalOfPieces { get; init; }
+    /// <summary>True if it changes the schema, and has other statements or code that must commit with that change.</summary>
+    public bool NeedsDraft { get; init; }
 
     public bool IsRolledBack => Statements[^1] is TransactionStatement { Command: TransactionCommand.Rollback };
 
@@ -75,10 +69,8 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>The same, and also true if one of its routines may do so.</summary>
     public bool MayChange => Changes || (CallsRoutines && !IsRolledBack);
 
-    /// <summary>True if no other node may execute it: an older build returns null for a size, and refuses the others.</summary>
-    public bool NeedsThisBuild(ClusterVersion version) => version < ClusterVersion.Third
-        && Statements.Any(static one => ((one as ExplainStatement)?.Statement ?? one) is QueryStatement query
-            && (query.CallsStatisticsFunctions || query.Query is SetConstraintsSyntax || query.Writes.OfType<MergeSyntax>().Any()));
+    /// <summary>True if one of its statements is a TRUNCATE.</summary>
+    public bool Truncates { get; } = Statements.Any(static one => one is QueryStatement { Query: TruncateSyntax });
 }
 
 /// <summary>Divides a text into its parts. All statements are one transaction, unless a COMMIT or a ROLLBACK ends it. Pure.</summary>
@@ -88,11 +80,8 @@ internal sealed class Script
 
     private readonly ImmutableArray<ScriptPart>.Builder _parts = ImmutableArray.CreateBuilder<ScriptPart>();
     private readonly List<SqlStatement> _open = [];
-    private readonly List<ScriptPart> _pieces = [];
     private int _done;
     private TransactionStatement? _begin;
-    private DefinitionStatement? _definedInBlock;
-    private Func<SqlException>? _refusalOfPieces;
 
     /// <summary>Returns the parts of a text.</summary>
     /// <exception cref="SqlException">The text has a mistake, or cannot be executed as it asks.</exception>
@@ -158,9 +147,6 @@ internal sealed class Script
             ? statement with { Fingerprint = StatementFingerprint.Of(text.Substring(statement.Offset, statement.Length)) }
             : statement;
 
-    private static SqlException CannotRollBack(DefinitionStatement definition) =>
-        SqlException.Unsupported("ROLLBACK of a change of the schema that is not transactional", definition.Offset);
-
     private void Add(SqlStatement statement)
     {
         if (statement is SessionStatement session)
@@ -184,19 +170,12 @@ internal sealed class Script
             throw new SqlException(SqlStates.FeatureNotSupported, "a cursor needs a connection to the port of SQL", statement.Offset);
         }
 
-        var definition = statement is DefinitionStatement { Changes: true } change ? change : null;
-        if (_begin is { IsReadOnly: true } && (definition is not null || WrittenBy(statement) is not null))
+        if (_begin is { IsReadOnly: true } && (statement is DefinitionStatement { Changes: true } || WrittenBy(statement) is not null))
         {
             throw SqlErrors.ReadOnly(statement.Offset);
         }
 
         CheckSystemTime(statement);
-        if (definition is not null)
-        {
-            Define(definition);
-            return;
-        }
-
         _open.Add(statement);
         if (statement is TransactionStatement control)
         {
@@ -207,7 +186,7 @@ internal sealed class Script
     // The time of BEGIN holds for its whole part, and only for queries.
     private void CheckSystemTime(SqlStatement statement)
     {
-        if (statement is TransactionStatement { Modes.AsOfSystemTime: not null } && (_open.Count + _pieces.Count > 0 || _begin is not null))
+        if (statement is TransactionStatement { Modes.AsOfSystemTime: not null } && (_open.Count > 0 || _begin is not null))
         {
             throw new SqlException(
                 SqlStates.ActiveTransaction, "BEGIN with AS OF SYSTEM TIME must be the first statement of its transaction",
@@ -218,15 +197,6 @@ internal sealed class Script
         {
             throw SqlException.Unsupported("this statement in a transaction with AS OF SYSTEM TIME", statement.Offset);
         }
-    }
-
-    private void Define(DefinitionStatement definition)
-    {
-        EndPiece();
-        _open.Add(definition);
-        EndPiece();
-        _definedInBlock ??= _begin is null ? null : definition;
-        _refusalOfPieces ??= definition.NeedsBlock ? () => BlockErrors.NeedsBlock(definition) : null;
     }
 
     private void Control(TransactionStatement statement)
@@ -250,46 +220,34 @@ internal sealed class Script
                 statement.Offset);
         }
 
-        if (statement.Command == TransactionCommand.Rollback && _definedInBlock is { } defined)
-        {
-            _refusalOfPieces ??= () => CannotRollBack(defined);
-        }
-
         EndPart();
-        (_begin, _definedInBlock) = (null, null);
-    }
-
-    private void EndPiece()
-    {
-        if (_open.Count > 0)
-        {
-            _pieces.Add(new(_done, [.. _open]) { IsReadOnly = _begin is { IsReadOnly: true } });
-            _done += _open.Count;
-            _open.Clear();
-        }
+        _begin = null;
     }
 
     // A single change takes effect whole by itself, and may be an operation that keeps its table in use.
     private void EndPart()
     {
-        EndPiece();
-        ImmutableArray<SqlStatement> all = [.. _pieces.SelectMany(static piece => piece.Statements)];
-        var hasOthers = all.Count(static one => one is not TransactionStatement { Command: not TransactionCommand.Rollback }) > 1;
-        if (_refusalOfPieces is not null || (_pieces.Count > 1 && hasOthers))
+        DefinitionStatement[] changes = [.. _open.OfType<DefinitionStatement>().Where(static one => one.Changes)];
+        var hasOthers = _open.Count(static one => one is not TransactionStatement { Command: not TransactionCommand.Rollback }) > 1;
+        if (changes is [{ NeedsBlock: false }] && !hasOthers)
         {
-            if (all.OfType<DefinitionStatement>().FirstOrDefault(static one => !DefinitionRunner.IsTransactional(one)) is { } alone)
-            {
-                throw BlockErrors.NotAlone(alone.Command, alone.Offset);
-            }
-
-            _parts.Add(new(_pieces[0].First, all) { Pieces = [.. _pieces], RefusalOfPieces = _refusalOfPieces });
+            _open.ForEach(statement => AddPart(new(_done, [statement])));
         }
-        else
+        else if (Array.Find(changes, static one => !DefinitionRunner.IsTransactional(one)) is { } alone)
         {
-            _parts.AddRange(_pieces);
+            throw BlockErrors.NotAlone(alone.Command, alone.Offset);
+        }
+        else if (_open.Count > 0)
+        {
+            AddPart(new(_done, [.. _open]) { IsReadOnly = _begin is { IsReadOnly: true }, NeedsDraft = changes.Length > 0 });
         }
 
-        _pieces.Clear();
-        _refusalOfPieces = null;
+        _open.Clear();
+    }
+
+    private void AddPart(ScriptPart part)
+    {
+        _parts.Add(part);
+        _done += part.Statements.Length;
     }
 }

@@ -73,8 +73,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     {
         LeaveIfElsewhere(scan.Table, first, isOnlyCall);
         var (table, when) = (scan.Table, await BoundAsync(isOnlyCall));
-        if (core.View.Version < ClusterVersion.TaggedFields
-            || ScanPageBuilder.TryPlan(table, NameOf(table), first, core.Host, out var page, out var span, out _) is not null
+        if (ScanPageBuilder.TryPlan(table, NameOf(table), first, core.Host, out var page, out var span, out _) is not null
             || NeedsPages(page, when))
         {
             return false;

@@ -15,12 +15,6 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
     public void Add(RoutineStatement statement)
     {
-        if (catalog.Version < ClusterVersion.Third)
-        {
-            throw new SqlException(
-                SqlStates.WrongObjectState, "functions need the cluster version 3; upgrade all nodes first", statement.Offset);
-        }
-
         switch (statement)
         {
             case CreateRoutineStatement create:

@@ -48,10 +48,8 @@ internal sealed class SettingCalls(PartRun run)
             throw SqlException.Unsupported("set_config, other than in a query or write of a connection to the port of SQL,");
         }
 
-        // An older node of the connection would not apply the change, and the pieces of a large result do not carry it.
-        return run.Core.View.Version < ClusterVersion.Third
-                ? throw new SqlException(SqlStates.WrongObjectState, "set_config needs the cluster version 3; upgrade all nodes first")
-            : run.Emit is not null ? throw RequestRun.ResultTooLarge()
+        // The pieces of a large result do not carry the change.
+        return run.Emit is not null ? throw RequestRun.ResultTooLarge()
             : name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels
                 ? throw new SqlException(SqlStates.FeatureNotSupported, $"set_config of {name} is not supported; use SET")
             : use == SettingsUse.ChangesAndComputes && name is SessionTimes.Zone or DateStyle or SessionTimes.IntervalStyle

@@ -102,7 +102,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         // No call of another node may last as long as a request of REST that has asked for more than a minute.
         var mayLeave = request is { Scope.ForwardedAs: null, Part.CallsAdvisoryFunctions: false }
             and not { Scope.MayProlong: true, Whole.Sql.Connection: null }
-            && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true } && !request.Part.NeedsThisBuild(core.View.Version);
+            && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true };
         if (mayLeave && core.Homes.OfTables(part.Plan.Tables) is { } home)
         {
             return await ForwardAsync(request, part, home);
@@ -125,7 +125,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
     }
 
     private async Task<GeoResult<SqlResults>?> FindOutcomeAsync(PartRequest request) =>
-        (LargeTruncation.MayApply(core, request.Part) ? await new RequestBlock(sql, request).FindEarlierAsync() : null)
+        (request.Part.Truncates ? await new RequestBlock(sql, request).FindEarlierAsync() : null)
         ?? await _records.FindAnywhereAsync(request);
 
     // Returns null unless a table is closed. Such a table serves a request until its ranges refuse it, so the first attempt does not wait.
@@ -189,7 +189,7 @@ internal sealed class TransactionRunner(SqlServices sql, GatewayServices core, R
         var run = new PartRun(sql, request, part, memory) { MayLeave = mayLeave };
         try
         {
-            if (LargeTruncation.MayApply(core, request.Part))
+            if (request.Part.Truncates)
             {
                 return await new LargeTruncation(sql, request, part.Plan).RunAloneAsync(new(run, _records), this);
             }

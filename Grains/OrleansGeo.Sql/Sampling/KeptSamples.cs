@@ -59,7 +59,7 @@ internal sealed class KeptSamples(GatewayServices core)
     public Task RefreshAsync(RequestState scope, ImmutableArray<SampleUse> used)
     {
         List<Task>? awaited = null;
-        foreach (var (table, _) in core.View.Version < ClusterVersion.Third ? [] : used)
+        foreach (var (table, _) in used)
         {
             var watch = _watches.GetValueOrDefault(table.Id) ?? BeginWatch(table);
             var age = watch.CheckedAt is { } at && ReferenceEquals(watch.Table, table)
@@ -83,11 +83,8 @@ internal sealed class KeptSamples(GatewayServices core)
     /// <summary>Makes this node take a new sample before its next plan, and all others within a second.</summary>
     public void Outdate(TableInfo table)
     {
-        if (core.View.Version >= ClusterVersion.Third)
-        {
-            _sampler.Outdate(table);
-            _watches.GetValueOrDefault(table.Id)?.CheckedAt = null;
-        }
+        _sampler.Outdate(table);
+        _watches.GetValueOrDefault(table.Id)?.CheckedAt = null;
     }
 
     // So the replicas of a large table read at most five rows for each one that is written.

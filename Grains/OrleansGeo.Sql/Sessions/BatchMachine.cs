@@ -24,9 +24,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     private bool _hasRunLast;
     private DefinitionPlace _place;
 
-    /// <summary>The version of the cluster when the batch began.</summary>
-    public ClusterVersion Version { get; set; }
-
     /// <summary>The database, and the names in the present catalog.</summary>
     public (string Database, TriggeredNames Names) Triggered { get; set; } = ("", TriggeredNames.Empty);
 
@@ -215,7 +212,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             SessionStatement.RollBackTo back => RollBackTo(back),
             SessionStatement.Set { Value: not null } or SessionStatement.Savepoint
                 when SessionSettings.Reserve(State.Session.Link, _at.Statement) is { } refusal => throw refusal,
-            SessionStatement.Set set when Version < ClusterVersion.Third => SetBesideOlderNodes(set),
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
             SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>
                 batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge(),
@@ -309,7 +305,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         var failedAfter = Block.HasFailed ? Block.Savepoints.Length : 0;
         var result = State.Execute(statement);
         var hasLaterLocks = Block is { Transaction: not null, HasOnlyRead: false, IsOptimistic: false, HasDroppedKeys: false }
-            && Block.RollBackTo < Block.Steps && Block.Savepoints.Length != failedAfter && Version >= ClusterVersion.Third;
+            && Block.RollBackTo < Block.Steps && Block.Savepoints.Length != failedAfter;
         return hasLaterLocks ? new SessionAction.ReleaseRows(result) : Complete(result);
     }
 
@@ -329,11 +325,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         if (definition.Changes ? JoinsBlock(definition) : State.Session.MayHaveDraft)
         {
             return _at.Alone is { } part ? DefineInBlock(part) : new SessionAction.Parse(_at.Text);
-        }
-
-        if (definition.NeedsBlock)
-        {
-            throw BlockErrors.NeedsBlock(definition);
         }
 
         return !definition.Changes ? define
@@ -360,14 +351,8 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         return Run(CommitCause.None);
     }
 
-    // A SQL port without a node may send the next batch to an older node, which would ignore the setting. The error undoes it.
-    private SessionAction? SetBesideOlderNodes(SessionStatement.Set set) =>
-        State.Execute(set) is var result && SessionSettings.VersionNeedOf(State.Changed) is not null
-            ? throw new SqlException(SqlStates.WrongObjectState, $"this value of {set.Name} needs the newest build on all nodes")
-            : Complete(result);
-
     private SessionQuery WithCurrentValues(SessionQuery query) =>
-        query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session, Version) } };
+        query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session) } };
 
     // Returns null if the block has nothing on any node.
     private SessionAction? Release()

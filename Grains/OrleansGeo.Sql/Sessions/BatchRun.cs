@@ -37,7 +37,6 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
         }
 
-        _machine.Version = sql.Core.View.Version;
         var now = sql.Core.Defaults.Clock.ReadMicros();
         var connection = sql.Connections.Begin(scope, request, _machine.State, now / 1_000);
         _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;
@@ -94,10 +93,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         {
             var (database, refusal) = await sql.Preparer.FindDatabaseAsync(scope, request.Database);
             _machine.State.Start(database?.Spec.SessionDefaults ?? SqlSession.NoSettings);
-            return refusal is null && SessionSettings.VersionNeedOf(_machine.State.Changed) is { } need
-                && await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, need, "sql") is { } early
-                    ? SqlErrors.OfVersion(early)
-                    : refusal;
+            return refusal;
         }
         catch (SqlException failure)
         {
@@ -110,7 +106,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.Parse parse => ParseAsync(parse.Text),
         SessionAction.Outline outline => OutlineAsync(outline.Part),
         SessionAction.Run run => RunAsync(run),
-        SessionAction.AdmitWrite write => AdmitAsync(RefusalOf(write.Query)),
+        SessionAction.AdmitWrite write => Admit(write.Query),
         SessionAction.AdmitDefinition admit => AdmitAsync(admit.Definition),
         SessionAction.FindSystemTime find => FindSystemTimeAsync(find),
         SessionAction.DescribeCopy copy => DescribeAsync(copy.Query),
@@ -152,16 +148,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask RunAsync(SessionAction.Run run)
     {
         var meter = new WorkMeter(sql.Core, scope);
-        var early = sql.Core.View.Version < ClusterVersion.Third && (NewSettingOf(run.Queries) ?? NewCallOf(run.Queries)) is { } need
-            ? await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, need, "sql") : null;
         if (run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }] && request.Batch.Session.Link is not null)
         {
             _advisory ??= NewAdvisory();
         }
 
         var draft = run.Commit != CommitCause.None && _machine.State.Block.HasDraft ? _machine.State.Block.Transaction : null;
-        var outcomes = early is not null ? new([], SqlErrors.OfVersion(early))
-            : await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
+        var outcomes = await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
         if (draft is not null && !outcomes.IsPaused
             && !await sql.Temporary.FollowCommitAsync(_machine.State, request.Database, new(draft.Node), outcomes.Error))
         {
@@ -214,47 +207,8 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
     }
 
-    // An older node may execute the statements. It would refuse a cursor, find the tables of public, and ignore the newer settings.
-    private static string? NewSettingOf(SessionQuery[] queries)
-    {
-        if (queries is [{ Part.Cursor: not null }])
-        {
-            return "a statement declares a cursor";
-        }
-
-        if (Array.Exists(queries, LacksPublic))
-        {
-            return "search_path does not have the schema public";
-        }
-
-        foreach (var query in queries)
-        {
-            if (SessionSettings.VersionNeedOf(query.Sql.Connection!.Settings) is { } need)
-            {
-                return need;
-            }
-        }
-
-        var hasLevels = Array.Exists(queries, static query => SessionSettings.HasPostgresLevels(query.Sql.Connection!.Settings));
-        return hasLevels ? $"{SessionSettings.Levels} is postgresql" : null;
-    }
-
-    private string? NewCallOf(SessionQuery[] queries) =>
-        _machine.State.Block.Transaction is { } open && open.Node != sql.Core.Host.Self.Id.Value
-        && Array.Exists(queries, query => query.Part.NeedsThisBuild(sql.Core.View.Version))
-            ? "a transaction in another region has MERGE or SET CONSTRAINTS, or calls a function for sizes or statistics" : null;
-
-    private static bool LacksPublic(SessionQuery query) =>
-        !SessionSettings.PathOf(query.Sql.Connection, DatabaseSpec.FirstSchemas).Listed.Contains(QualifiedNames.Public);
-
-    // A SQL port without a node may send the next batch to an older node, which would read the present.
     private async ValueTask FindSystemTimeAsync(SessionAction.FindSystemTime find)
     {
-        if (await sql.Core.RequireVersionAsync(scope, ClusterVersion.Third, "a block has AS OF SYSTEM TIME", "sql") is { } early)
-        {
-            throw new StoreFailedException(SqlErrors.OfVersion(early));
-        }
-
         if (find.Statement is SessionStatement.SetModes { ImportsSnapshot: true, Modes.AsOfSystemTime: LiteralSyntax id })
         {
             await SnapshotImport.AdmitAsync(sql.Core, scope, _machine.State, id);
@@ -263,7 +217,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         _machine.FoundSystemTime(await sql.Preparer.FindSystemTimeAsync(PartOf(find.Sql, find.Part), find.Statement));
     }
 
-    private GeoError? RefusalOf(SessionQuery write)
+    private ValueTask Admit(SessionQuery write)
     {
         var refusal = CallerStore.RefusalOfWrites(RequestOf(write.Sql));
         if (refusal is not null)
@@ -271,29 +225,25 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             sql.Truncations.Add(scope, request.Database, write.Part, refusal, write.Sql.Connection);
         }
 
-        return refusal;
+        _machine.Admitted(refusal);
+        return default;
     }
-
-    private async ValueTask AdmitAsync(GeoError? refusal) =>
-        _machine.Admitted(refusal is not null || _machine.State.IsReadOnly ? refusal : await sql.RefusalOfVersionAsync(scope));
 
     private async ValueTask AdmitAsync(SessionAction.Define define)
     {
         var (state, part) = (_machine.State, PartOf(define.Sql, define.Part));
         var isTemporary = TemporaryStatements.MayConcern(sql.Core.View, request.Database, state.Session, define);
         var refusal = isTemporary ? CallerStore.RefusalOfWrites(part.Whole) : RefusalOfPermanent();
-        refusal ??= state.IsReadOnly ? null : await sql.RefusalOfVersionAsync(scope);
         var place = DefinitionPlace.Alone;
         if (refusal is null && !state.IsReadOnly)
         {
-            var mayDraft = await (define.Statement is DatabaseStatement
-                ? DraftSettings.ArePossibleAsync(sql.Core, scope, request.Database)
-                : sql.HasDraftsAsync(scope));
+            var mayDraft = define.Statement is not DatabaseStatement
+                || await DraftSettings.ArePossibleAsync(sql.Core, scope, request.Database);
             place = !mayDraft ? DefinitionPlace.Alone
                 : isTemporary ? DefinitionPlace.InBlock
                 : request.Batch.Session.Link is { HasAdvisoryLocks: true } ? DefinitionPlace.UnderLocks
                 : DefinitionPlace.WithOthers;
-            sql.Temporary.Admit(state, request.Database, define, hasDrafts: place != DefinitionPlace.Alone);
+            sql.Temporary.Admit(state, request.Database, define);
 
             // Only a draft can change temporary tables. Without one, the statement is about a permanent table.
             refusal = isTemporary && place == DefinitionPlace.Alone ? RefusalOfPermanent() : null;

@@ -18,7 +18,7 @@ internal sealed class Descriptions(SqlServices sql)
         // Only the node of a block knows the tables of its draft.
         if (request.Session.Block is { Transaction.Node: var node } block)
         {
-            if (node != sql.Core.Host.Self.Id.Value && request.Session.MayHaveDraft && sql.Core.View.Version >= ClusterVersion.Third)
+            if (node != sql.Core.Host.Self.Id.Value && request.Session.MayHaveDraft)
             {
                 return await AskAsync(scope, new(node), request);
             }

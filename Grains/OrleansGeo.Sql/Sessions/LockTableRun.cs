@@ -29,15 +29,15 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         if (statement.IsShared)
         {
             // No change of a table affects a block in the past.
-            await (state.SystemTime is null ? StepAsync(action) : BlockTables.FindAsync(sql.Core, scope, request, statement));
+            var locking = state.SystemTime is null ? StepAsync(action) : BlockTables.FindAsync(sql.Core, scope, request, statement);
+            await locking;
             return new([], []) { Command = statement.Tag };
         }
 
-        var closes = await sql.HasDraftsAsync(scope);
-        await (closes ? StepAsync(action) : Task.CompletedTask);
+        await StepAsync(action);
         if (sql.Core.View.Version < ClusterVersion.Fourth || PlantedBug.Is(BugTakesRecords))
         {
-            await TakeRecordsAsync(scope, statement, closes);
+            await TakeRecordsAsync(scope, statement);
         }
 
         return new([], []) { Command = statement.Tag };
@@ -66,13 +66,13 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
         }
     }
 
-    private async Task TakeRecordsAsync(RequestState scope, SessionStatement.LockTable statement, bool hasClosedTables)
+    private async Task TakeRecordsAsync(RequestState scope, SessionStatement.LockTable statement)
     {
         StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
 
         // Other sessions cannot use a name that the block has given.
         var catalog = StoreCatalog.OfNames(sql.Core.View, request.Database, request.Sql.Connection);
-        var tables = statement.Tables.Where(name => !hasClosedTables || TableResolution.TryFind(name, catalog) is not null)
+        var tables = statement.Tables.Where(name => TableResolution.TryFind(name, catalog) is not null)
             .SelectMany(name => BlockTables.TablesOf(name, catalog)).ToList();
         long[] wanted = [.. tables.Select(static table => table.Id).Except(state.Block.TableLocks?.Held ?? [])];
         if (wanted is [])
@@ -89,7 +89,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
 
         state.NoteTableLocks(locks);
         var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
-        waitMax = hasClosedTables && !(waitMax <= s_recordWaitMax) ? s_recordWaitMax : waitMax;
+        waitMax = waitMax <= s_recordWaitMax ? waitMax : s_recordWaitMax;
         if (await sql.TableLocks.TakeAsync(scope, wanted, locks.Owner, waitMax) is { } kept)
         {
             var name = tables.First(table => table.Id == kept).Spec.Name;

@@ -44,7 +44,7 @@ internal abstract record SessionAction
     /// <summary>Find what the routines of a statement may do; see <see cref="BatchMachine.Parsed"/>.</summary>
     public sealed record Outline(ScriptPart Part) : SessionAction;
 
-    /// <summary>Check that the caller may write, and that all nodes can; see <see cref="BatchMachine.Admitted"/>.</summary>
+    /// <summary>Check that the caller may write; see <see cref="BatchMachine.Admitted"/>.</summary>
     public sealed record AdmitWrite(SessionQuery Query) : SessionAction;
 
     /// <summary>The same for a change of the schema; see <see cref="BatchMachine.AdmittedDefinition"/>.</summary>

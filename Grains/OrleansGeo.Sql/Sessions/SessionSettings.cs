@@ -111,12 +111,6 @@ internal static class SessionSettings
     public static Recoder? RecoderOf(ImmutableSortedDictionary<string, string> changed, bool isInput) =>
         changed.TryGetValue(ClientEncoding.Setting, out var name) ? Recoder.Of(name, isInput) : null;
 
-    /// <summary>Returns why some settings need the newest cluster version, because older nodes ignore them; null if they do not.</summary>
-    public static string? VersionNeedOf(ImmutableSortedDictionary<string, string> changed) =>
-        SessionTimes.AreNew(changed) ? SessionTimes.VersionNeed
-        : RecoderOf(changed, isInput: false) is null ? null
-        : $"{ClientEncoding.Setting} is not UTF8";
-
     public static string DisplayName(string name) => ByName.GetValueOrDefault(name)?.Name ?? name;
 
     /// <summary>

@@ -15,9 +15,6 @@ internal static class SessionTimes
     public const string DefaultZone = "UTC";
     public const string DefaultDateStyle = "ISO, MDY";
 
-    /// <summary>The reason why <see cref="AreNew"/> settings need the newest cluster version.</summary>
-    public const string VersionNeed = "TimeZone, DateStyle or IntervalStyle is not the default";
-
     private const string IntervalPrefix = "interval";
     private const int KeptMax = 4 << 10;
     private const int OffsetHoursMax = 168;
@@ -41,10 +38,6 @@ internal static class SessionTimes
     /// <summary>Returns the settings of a connection. Equal values usually give the same object, which plans are kept by.</summary>
     /// <exception cref="SqlException">This node does not know the zone.</exception>
     public static TimeSettings Of(SqlConnection? connection) => connection is null ? Default : Of(connection.Settings);
-
-    /// <summary>Tells if nodes of the released version would compute other results, because they ignore these settings.</summary>
-    public static bool AreNew(Settings changed) => Of(changed) is var times
-        && !(times is { DateForm: DateForm.Iso, IntervalForm: IntervalForm.Postgres, Zone.IsFixed: true } && times.Zone.OffsetAt(0) == 0);
 
     /// <summary>Returns the usual form of a name, a rule of POSIX, a number of hours or an interval; null for other texts.</summary>
     public static string? ReadZone(string value)

@@ -35,12 +35,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private bool MayPause => request.Batch.MayPause;
 
     /// <summary>Returns the timestamp that later statements of a session must see after a request.</summary>
-    public static HlcTimestamp SeenBy(GatewayServices core, RequestState part, bool hasWritten)
-    {
-        // Older nodes do not tell their timestamps, but their answers move the clock.
-        var needsClock = hasWritten || core.View.Version < ClusterVersion.Third;
-        return needsClock ? HlcTimestamp.Later(part.Seen, core.Host.Clock) : part.Seen;
-    }
+    public static HlcTimestamp SeenBy(GatewayServices core, RequestState part, bool hasWritten) =>
+        hasWritten ? HlcTimestamp.Later(part.Seen, core.Host.Clock) : part.Seen;
 
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -55,7 +51,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         if (queries is [{ CopyPiece: { } piece } copy])
         {
-            return await new LargeWriteSteps(_core, scope, this).CopyAsync(copy, piece);
+            return await new LargeWriteSteps(this).CopyAsync(copy, piece);
         }
 
         // A step of its own has the time of a change of the schema.
@@ -111,7 +107,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
         return LargeWriteSteps.IsAsked(queries, outcomes)
-            ? await new LargeWriteSteps(_core, scope, this).ContinueAsync(run, outcomes)
+            ? await new LargeWriteSteps(this).ContinueAsync(run, outcomes)
             : outcomes;
     }
 
@@ -325,9 +321,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         var step = StepOf(handle, queries, end);
-        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall && !NeedThisBuild(queries));
-        if (end == SqlStepEnd.None && !first.Request.Step.MayOutlastCall && !Array.Exists(queries, Truncates) && !HasClaim(queries)
-            && state.TryBeginOptimistic())
+        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall);
+        if (end == SqlStepEnd.None && !first.Request.Step.MayOutlastCall && !Array.Exists(queries, static one => one.Part.Truncates)
+            && !HasClaim(queries) && state.TryBeginOptimistic())
         {
             first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
         }
@@ -362,13 +358,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         return (await sql.Blocks.StepAsync(part, new(StepOf(handle, queries, end), PartsOf(queries), MayLeave: false)), handle);
     }
 
-    private bool NeedThisBuild(SessionQuery[] queries) =>
-        _core.View.Version < ClusterVersion.Third && Array.Exists(queries, query => query.Part.NeedsThisBuild(_core.View.Version));
-
-    private bool Truncates(SessionQuery query) => LargeTruncation.MayApply(_core, query.Part);
-
     private bool LocksTables(SessionQuery query) =>
-        state.Block.IsExplicit && Truncates(query) && query.Sql.Connection!.Settings is var settings
+        state.Block.IsExplicit && query.Part.Truncates && query.Sql.Connection!.Settings is var settings
         && (SessionSettings.IsReadCommitted(settings) || SessionSettings.IsSnapshotIsolation(settings));
 
     // A repetition keeps the advisory locks of the session, so it would meet a deadlock again. And stale rows would defeat the locks.
@@ -386,7 +377,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
         request.Database,
         queries is [] && end is SqlStepEnd.Commit or SqlStepEnd.None
-            ? CommitSettings.StatementsOf(state, _core.View.Version)
+            ? CommitSettings.StatementsOf(state)
             : ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(queries, static query => query.Sql)),
         new(handle.Id, state.Block.Steps, _core.Host.Self.Id.Value, end)
         {
@@ -438,11 +429,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return Task.FromResult(step.Unanswered("the step was not sent", isSent: false));
         }
 
-        // A step has global reads only from that version on.
-        StoreRequest<SqlStepAnswer> sent = _core.View.Version < ClusterVersion.Third ? step
-            : new StepSqlBlockWithReads(
-                step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause,
-                step.Step.MayOutlastCall, step.Step.Large, step.Step.MayRunLong);
+        var sent = new StepSqlBlockWithReads(
+            step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause,
+            step.Step.MayOutlastCall, step.Step.Large, step.Step.MayRunLong);
         var timeout = _core.Forwarder.TimeoutFor(part, node);
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))

@@ -10,7 +10,7 @@ internal static class ClusterStatements
     /// <summary>Returns the statements of one database, or of all for null. Those with the most time come first.</summary>
     public static async Task<ImmutableArray<StatementFigures>> ReadAsync(GatewayServices core, NodePoll nodes, long? database)
     {
-        var answers = await nodes.AskAllAsync(new GetNodeStatements(database), ClusterVersion.Third);
+        var answers = await nodes.AskAllAsync(new GetNodeStatements(database));
         return await core.Host.ScanBesideAsync(() => Merge(answers.SelectMany(static answer => answer.Value?.Items ?? [])));
     }
 

@@ -96,7 +96,7 @@ internal sealed class StatisticsCalls(LiveReads reads)
         Require(needed);
         if (user is 0 or BuiltInObjects.RoleOid && (oid == 0 || database is not null))
         {
-            await reads.Nodes.AskAllAsync(new ResetNodeStatements(database, statement == 0 ? null : statement), ClusterVersion.Third);
+            await reads.Nodes.AskAllAsync(new ResetNodeStatements(database, statement == 0 ? null : statement));
         }
 
         return GatewayFunction.Void;

@@ -22,7 +22,7 @@ internal sealed class StatisticsRequests(GatewayServices core, CatalogReader cat
 
     private static async Task<Listing<MissingNode>> ResetAsync(NodePoll nodes, DatabaseRecord database)
     {
-        await nodes.AskAllAsync(new ResetNodeStatements(database.Spec.Name, null), ClusterVersion.Third);
+        await nodes.AskAllAsync(new ResetNodeStatements(database.Spec.Name, null));
         return new(nodes.Missing);
     }
 
@@ -42,7 +42,7 @@ internal sealed class StatisticsRequests(GatewayServices core, CatalogReader cat
 
     private async Task<AdviceList> AdviseAsync(NodePoll nodes, DatabaseRecord database)
     {
-        var answers = await nodes.AskAllAsync(new GetNodeTableUse(database.Spec.Name), ClusterVersion.Third);
+        var answers = await nodes.AskAllAsync(new GetNodeTableUse(database.Spec.Name));
         var view = core.View;
         var evidence = new Evidence(
             [.. answers.Select(static answer => answer.Value).OfType<NodeTableUse>()],

@@ -17,7 +17,7 @@ internal static class StoredSizes
                       from index in table.IndexStates.Select(static one => one.Id).Prepend(TableKeys.PrimaryIndex)
                       from partition in table.Partitions
                       select new StoredIndex(partition.Id, index);
-        var answers = await nodes.AskAllAsync(new GetReplicaSizes([.. indexes]), ClusterVersion.Third);
+        var answers = await nodes.AskAllAsync(new GetReplicaSizes([.. indexes]));
         var sizes = await core.Host.ScanBesideAsync(() => answers.SelectMany(static answer => answer.Value?.Items ?? [])
             .OrderByDescending(static one => (one.Leads, one.Bytes)).DistinctBy(static one => (one.Range, one.Index))
             .ToLookup(static one => one.Index));

@@ -19,16 +19,13 @@ internal sealed class TemporarySessions(GatewayServices core, OpenConnections co
 
     /// <summary>Call it before a change of the schema that the caller may make.</summary>
     /// <exception cref="SqlException">It creates a temporary table, which the connection cannot have.</exception>
-    public void Admit(SessionState state, string database, SessionAction.Define define, bool hasDrafts)
+    public void Admit(SessionState state, string database, SessionAction.Define define)
     {
         var (statement, path) = (define.Statement, SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(core.View, database)));
         var creates = TemporaryStatements.Creates(statement, path);
-        var isListed = IsListed(state);
-        if (creates && !(isListed && hasDrafts))
+        if (creates && !IsListed(state))
         {
-            throw isListed
-                ? new SqlException(SqlStates.WrongObjectState, "temporary tables need the cluster version 3; upgrade all nodes first")
-                : TemporaryStatements.NeedsConnection(statement.Offset);
+            throw TemporaryStatements.NeedsConnection(statement.Offset);
         }
 
         if (creates || (statement is DoStatement && path.Listed is [TemporaryNames.Alias, ..]))
@@ -40,7 +37,7 @@ internal sealed class TemporarySessions(GatewayServices core, OpenConnections co
     /// <summary>Gives a session its temporary schema, if it can have one and has none yet.</summary>
     public void Prepare(SessionState state)
     {
-        if (TemporarySchema.Of(state.Changed) is null && IsListed(state) && core.View.Version >= ClusterVersion.Third)
+        if (TemporarySchema.Of(state.Changed) is null && IsListed(state))
         {
             var name = TemporaryNames.FirstSchema(core.Host.Self.Id.Value, core.RandomId().AsSpan(..RandomBytes));
             state.NoteTemporary(new(name, HasTables: false));

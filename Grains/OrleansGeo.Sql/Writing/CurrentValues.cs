@@ -4,10 +4,8 @@ namespace OrleansGeo.Sql;
 internal static class CurrentValues
 {
     /// <summary>Returns the properties for a statement that calls these functions. Only a session in this process keeps values.</summary>
-    public static SqlConnection With(SqlConnection connection, SqlSession session, ClusterVersion version) =>
-        session.IsInProcess && version >= ClusterVersion.Third
-            ? connection with { CurrentValues = session.Sequences ?? SqlSequenceValues.None }
-            : connection;
+    public static SqlConnection With(SqlConnection connection, SqlSession session) =>
+        session.IsInProcess ? connection with { CurrentValues = session.Sequences ?? SqlSequenceValues.None } : connection;
 
     /// <summary>Returns the value of the sequence of a column; for no table, that of the last nextval.</summary>
     /// <exception cref="SqlException">There is none, or it is not known.</exception>
@@ -15,7 +13,7 @@ internal static class CurrentValues
     {
         if (connection?.CurrentValues is not { } known)
         {
-            throw SqlException.Unsupported("currval or lastval, other than on the SQL port of a node of an upgraded cluster,");
+            throw SqlException.Unsupported("currval or lastval, other than on the SQL port of a node,");
         }
 
         var found = In(known, table, column);

@@ -27,7 +27,6 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
 
     /// <summary>
     /// The error that is recorded for a request that runs as a <see cref="RequestBlock"/>. The receipt of the block has the outcome.
-    /// A node that still has an older cluster version returns this error, and its client repeats the request.
     /// </summary>
     public static GeoError BlockMark { get; } =
         RequestState.UnknownOutcome with { Facts = ImmutableSortedDictionary<string, string>.Empty.Add(BlockFact, "true") };
@@ -48,8 +47,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     /// <param name="outcome">The outcome.</param>
     /// <param name="resultBytes">The memory of its rows.</param>
     /// <param name="mayShowRows">False if it may show values that must not be stored in the region of the record.</param>
-    /// <param name="version">The version of the cluster. The values for currval need the third.</param>
-    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes, bool mayShowRows, ClusterVersion version)
+    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes, bool mayShowRows)
     {
         if (outcome.Error is { } error && (!mayShowRows || error.Detail.Length > DetailCharsMax))
         {
@@ -66,7 +64,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
         }
 
         var hasValues = outcome.Results?.Items.Any(static result => result.Sequences is not null) == true;
-        var fields = hasValues && version >= ClusterVersion.Third ? (byte)ClusterVersion.Third : SinceAttribute.First;
+        var fields = hasValues ? (byte)ClusterVersions.Minimum : SinceAttribute.First;
         return resultBytes <= (mayShowRows ? ResultBytesMax : 0)
             && s_format.Encode(outcome, fields) is { Length: <= RequestName.AnswerBytesMax } bytes
             ? [.. bytes]

@@ -226,7 +226,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     {
         // The replicas nearby do not have the commits that an optimistic transaction sees on top of their rows.
         var table = scan.Table;
-        if (_state.Nearby is not null || IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table, _core.View.Version))
+        if (_state.Nearby is not null || IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table))
         {
             return false;
         }

@@ -228,7 +228,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             outcome = outcome with { Attempt = run.Core.RandomId() };
             var mayShowRows = !Domicile.Restricts(run.Core, run.Request.Whole.Database)
                 || (outcome.Error is null && Domicile.MayBeStoredBeside(run.Core, transaction.KeysSeen, anchor.Value));
-            name = name with { Answer = RequestRecords.Encode(outcome, resultBytes, mayShowRows, run.Core.View.Version) };
+            name = name with { Answer = RequestRecords.Encode(outcome, resultBytes, mayShowRows) };
         }
 
         var (at, answer, error) = await transaction.CommitAsync(name, anchor);
