@@ -39,6 +39,7 @@ internal sealed class PreparedQuery
     private readonly QuerySyntax _syntax;
     private readonly Dictionary<PlanNode, PushedWork>? _pushed;
     private readonly CompiledPlans _compiled;
+    private readonly SettingsUsed? _settings;
     private EvaluationContext _context;
 
     /// <summary>Binds and plans a statement. It reads no rows.</summary>
@@ -63,7 +64,8 @@ internal sealed class PreparedQuery
         (Routines, ViewWrites) = Executes ? (bound.Routines, bound.ViewWrites) : ([], []);
         InsertsByMerge = Executes && MergeNode.Expand(nodes).Any(static node => node is InsertNode { IsOfMerge: true });
         MayWait = nodes.Any(static node => node.Expressions().Any(static one => one.Contains(IsWait)));
-        CursorSettings = query.Cursor is null ? default : SettingsUsed.By(nodes);
+        Needs = Executes ? PlanNeeds.Of(nodes) : StatementNeeds.None;
+        _settings = query.Cursor is null && Needs == StatementNeeds.None && Routines.IsEmpty ? null : SettingsUsed.By(nodes);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         var values = options.Values ?? new(new() { Times = context.Times }, ParameterKnowledge.None);
@@ -115,8 +117,14 @@ internal sealed class PreparedQuery
     /// <summary>True if a run may insert a row for which a MERGE has found no match.</summary>
     public bool InsertsByMerge { get; }
 
-    /// <summary>For the query of a DECLARE, the settings on which its rows may depend.</summary>
-    public SettingsUsed CursorSettings { get; }
+    /// <summary>What its own expressions need from the session. The statements of its routines have their own needs.</summary>
+    public StatementNeeds Needs { get; }
+
+    /// <summary>The settings on which its rows may depend.</summary>
+    public SettingsUsed Settings => _settings ?? SettingsUsed.By(Plan.Descendants());
+
+    /// <summary>True if it only calls one function, so that all its other expressions are computed before that call.</summary>
+    public bool IsOneCall => _syntax is { Procedure: not null } or SelectSyntax { From: null, Items: [{ Expression: CallSyntax }] };
 
     /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; }

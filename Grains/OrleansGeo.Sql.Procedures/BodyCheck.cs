@@ -59,7 +59,7 @@ internal static class BodyCheck
             var query = sql.Require()[0] as QueryStatement;
 
             // A sequence that a parameter names needs the value.
-            if (query is { TakesValues: true } or { SetsSequences: true } or { ReadsCurrentValues: true })
+            if (query is { SequenceCalls.IsEmpty: false })
             {
                 continue;
             }

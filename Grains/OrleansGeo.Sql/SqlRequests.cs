@@ -36,7 +36,7 @@ internal sealed class SqlRequests(SqlServices sql)
             var parts = await sql.Scripts.ParseAsync(scope, request.Sql.Text, isPart: scope.ForwardedAs is not null);
             if (scope.ForwardedAs is { } name)
             {
-                return await sql.Transactions.RunAsync(new(scope, request, parts[0], name));
+                return await AutocommitRunner.RunAsync(sql, new(scope, request, parts[0], name));
             }
 
             if (RefusalOf(scope, request, parts) is { } refusal)
@@ -93,7 +93,7 @@ internal sealed class SqlRequests(SqlServices sql)
         foreach (var part in parts)
         {
             var meter = new WorkMeter(_core, scope);
-            done = await RunPartAsync(new(scope, request, part, nameOf(part)), bytes);
+            done = await RunPartAsync(new(scope, request, part, nameOf(part)), results, bytes);
             sql.Truncations.Add(scope, request.Database, part, done.Error);
             var succeeded = done.Value?.Items ?? [];
             meter.Count(sql.Statements, request.Database, part.Statements.AsSpan(), static one => one.Fingerprint, succeeded.AsSpan());
@@ -133,12 +133,18 @@ internal sealed class SqlRequests(SqlServices sql)
     }
 
     // SHOW reads only the catalog, which the transaction does not change. So it runs first, and nothing can fail after the commit.
-    private async Task<GeoResult<SqlResults>> RunPartAsync(PartRequest request, long earlierBytes)
+    private async Task<GeoResult<SqlResults>> RunPartAsync(PartRequest request, IEnumerable<SqlResult> earlier, long earlierBytes)
     {
         var (scope, _, part, _) = request;
         if (earlierBytes > RequestRun.ResultBytesMax)
         {
             return scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""));
+        }
+
+        if (part.First > 0 && earlier.SelectMany(static result => result.Settings).FirstOrDefault(static one => !one.IsLocal) is { } change)
+        {
+            var refusal = SqlException.Unsupported($"keeping the setting {change.Name} for a later transaction of a request");
+            return scope.Fail<SqlResults>(SqlErrors.Of(refusal, ""));
         }
 
         if (part.NeedsDraft)
@@ -148,7 +154,7 @@ internal sealed class SqlRequests(SqlServices sql)
 
         if (part.Queries.Length == part.Statements.Length)
         {
-            return await sql.Transactions.RunAsync(request);
+            return await AutocommitRunner.RunAsync(sql, request);
         }
 
         var defined = new Queue<SqlResult>();
@@ -167,7 +173,7 @@ internal sealed class SqlRequests(SqlServices sql)
         var done = scope.Ok(new SqlResults([]));
         if (!part.Queries.IsEmpty)
         {
-            done = await sql.Transactions.RunAsync(request);
+            done = await AutocommitRunner.RunAsync(sql, request);
         }
 
         var queried = new Queue<SqlResult>(done.Value?.Items ?? []);

@@ -49,7 +49,7 @@ internal static class TimeUses
         : from.Kind == TypeKind.TimestampTz || to.Kind == TypeKind.TimestampTz ? TimeUse.Zone
         : TimeUse.None;
 
-    private static TimeUse OfText(SqlType type) => (type.Element ?? type).Kind switch
+    public static TimeUse OfText(SqlType type) => (type.Element ?? type).Kind switch
     {
         TypeKind.Date or TypeKind.Timestamp => TimeUse.DateOutput,
         TypeKind.TimestampTz => TimeUse.DateOutput | TimeUse.Zone,

@@ -24,7 +24,7 @@ internal static class AdvisoryErrors
     /// <summary>Ends a statement whose session did not expect a lock, and so would not keep it.</summary>
     public static GeoError Unannounced { get; } = Of(
         GeoErrorKind.Unprocessable, "sql-error", SqlStates.FeatureNotSupported,
-        "an advisory lock is not supported in code that only a cascade, a cursor, a view or an EXECUTE reaches; use FOR UPDATE");
+        "an advisory lock needs a connection to the SQL port of a node, and a statement other than DECLARE; use FOR UPDATE");
 
     public static GeoError TooMany(string what, int limit) =>
         Of(GeoErrorKind.TooLarge, "sql-error", SqlStates.OutOfMemory, FormattableString.Invariant($"{what}; the limit is {limit}"));

@@ -95,9 +95,6 @@ internal sealed record SystemView(
     /// <summary>The index of <see cref="Tables"/> that an <see cref="ObjectGraph"/> needs.</summary>
     public DependencyIndex Dependencies { get; init; } = DependencyIndex.Empty;
 
-    /// <summary>Another index of <see cref="Tables"/>. It does not follow drafts.</summary>
-    public TriggeredNames TriggeredNames { get; init; } = TriggeredNames.Empty;
-
     /// <summary>Operations that are running, and those that ended recently, by id.</summary>
     public ImmutableSortedDictionary<string, OperationRecord> Operations { get; init; } =
         ImmutableSortedDictionary<string, OperationRecord>.Empty.WithComparers(StringComparer.Ordinal);

@@ -175,7 +175,6 @@ internal sealed class SystemViewBuilder
         view = view with
         {
             Dependencies = view.Dependencies.Replace(before?.Info, table?.Info),
-            TriggeredNames = view.TriggeredNames.Replace(before?.Info, table?.Info),
         };
         if (table is null)
         {

@@ -57,9 +57,10 @@ internal static class Binder
     }
 
     /// <summary>Binds an argument of EXECUTE, which may have neither columns nor subqueries.</summary>
-    public static Expression BindArgument(ExpressionSyntax value, SqlType type, EvaluationContext context) => ExpressionBinder.BindAs(
+    public static Expression BindArgument(
+        ExpressionSyntax value, SqlType type, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context) => ExpressionBinder.BindAs(
         value,
-        Scope.Outermost(new(catalog: null, [], context)) with
+        Scope.Outermost(new(catalog: null, parameterTypes, context)) with
         {
             Clause = new("EXECUTE parameters") { Types = (schema, name) => context.Catalog?.FindType(schema, name) },
         },

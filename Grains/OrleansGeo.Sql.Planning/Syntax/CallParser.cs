@@ -55,6 +55,8 @@ internal static class CallParser
         var call = new CallSyntax(name, [], offset) { Schema = schema };
         if (!call.IsBuiltIn)
             tokens.RoutineCalls.Add(call);
+        else if (name is "nextval" or "setval" or "currval" or "lastval")
+            tokens.SequenceCalls.Add(call);
         if (tokens.Accept("*"))
             call = call with { HasStar = true };
         else if (!tokens.At(")"))

@@ -96,7 +96,5 @@ internal static class CursorParser
     {
         if (statement.FirstWritten is { } written)
             throw SqlException.Unsupported("a cursor whose WITH clause writes", written.Offset);
-        if (statement is not { TakesValues: false, SetsSequences: false, AdvisoryUse: AdvisoryUse.None, SettingsUse: SettingsUse.None })
-            throw SqlException.Unsupported("a cursor that changes a sequence, a setting or an advisory lock", statement.Offset);
     }
 }

@@ -23,8 +23,7 @@ internal static class SessionParser
             "lock" => ParseLock(tokens),
             "discard" => ParseDiscard(tokens),
             "prepare" => ParsePrepare(tokens),
-            "execute" when tokens.Accept("execute") =>
-                new Execute(tokens.TakeName(), tokens.At("(") ? tokens.TakeListInParentheses(ExpressionParser.Parse) : []),
+            "execute" when tokens.Accept("execute") => ParseExecute(tokens),
             "deallocate" => ParseDeallocate(tokens),
             "fetch" or "move" => CursorParser.ParseFetch(tokens),
             "close" when tokens.Accept("close") =>
@@ -168,6 +167,16 @@ internal static class SessionParser
             : tokens.Accept("sequences") ? new Cleanup("DISCARD SEQUENCES")
             : tokens.Accept("temp") || tokens.Accept("temporary") ? new Cleanup("DISCARD TEMP")
             : throw tokens.Unexpected();
+    }
+
+    private static Execute ParseExecute(TokenCursor tokens)
+    {
+        const string Select = "SELECT";
+        var (name, start) = (tokens.TakeName(), tokens.Offset);
+        var execute = new Execute(name, tokens.At("(") ? tokens.TakeListInParentheses(ExpressionParser.Parse) : []);
+        if (tokens.RoutineCallsFrom(start).IsEmpty && tokens.SequenceCallsFrom(start).IsEmpty)
+            return execute;
+        return execute with { ArgumentQuery = ($"{Select} {tokens.TextFrom(start)[1..^1]}", start - Select.Length) };
     }
 
     private static Cleanup ParseDeallocate(TokenCursor tokens)

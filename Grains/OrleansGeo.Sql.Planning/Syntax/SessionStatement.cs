@@ -44,7 +44,14 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
     /// <param name="Text">The statement, which begins at <paramref name="Start"/>.</param>
     public sealed record Prepare(Identifier Name, ImmutableArray<TypeSyntax> Types, string Text, int Start) : SessionStatement("PREPARE");
 
-    public sealed record Execute(Identifier Name, ImmutableArray<ExpressionSyntax> Arguments) : SessionStatement("EXECUTE");
+    public sealed record Execute(Identifier Name, ImmutableArray<ExpressionSyntax> Arguments) : SessionStatement("EXECUTE")
+    {
+        /// <summary>
+        /// A query for the arguments, if they call a user's function or use a sequence; else null. An index in its text plus
+        /// <c>Start</c> is the index in the text of the statement.
+        /// </summary>
+        public (string Text, int Start)? ArgumentQuery { get; init; }
+    }
 
     /// <summary>FETCH or MOVE.</summary>
     public sealed record Fetch(string Cursor, FetchDirection Direction, long Count, bool IsMove)

@@ -47,30 +47,8 @@ internal static class SqlParser
     public static QueryStatement StatementOf(QuerySyntax query, int start, TokenCursor tokens) => new(query, start, tokens.TakenEnd - start)
     {
         Calls = tokens.RoutineCallsFrom(start),
-        SetsSequences = tokens.HasCallFrom(start, "setval"),
-        AdvisoryUse = tokens.AdvisoryUseFrom(start),
-        CallsStatisticsFunctions = tokens.HasStatisticsCallFrom(start),
-        SettingsUse = SettingsUseOf(query, start, tokens),
-        ExportsSnapshot = tokens.HasCallFrom(start, SessionFunctions.ExportSnapshot),
-        TakesValues = tokens.HasCallFrom(start, "nextval"),
-        ReadsCurrentValues = tokens.HasCallFrom(start, "currval") || tokens.HasCallFrom(start, "lastval"),
+        SequenceCalls = tokens.SequenceCallsFrom(start),
     };
-
-    // A new value holds from the end of its statement. In PostgreSQL, a later call in the same statement would see it.
-    private static SettingsUse SettingsUseOf(QuerySyntax query, int start, TokenCursor tokens)
-    {
-        var calls = tokens.CountCallsFrom(start, GatewayFunction.SetConfig);
-        if (calls == 0)
-            return SettingsUse.None;
-        var onlyChanges = query is SelectSyntax select
-            && select.Items.Count(static item => item.Expression is CallSyntax { Name: GatewayFunction.SetConfig }) == select.Items.Length;
-        var isOneCall = onlyChanges && calls == 1 && query is SelectSyntax { From: null };
-        onlyChanges = isOneCall || (onlyChanges && ((SelectSyntax)query).Items.All(static item =>
-            ((CallSyntax)item.Expression).Arguments.All(static one => one is LiteralSyntax or ParameterSyntax or ColumnSyntax)));
-        return !isOneCall && tokens.HasCallFrom(start, "current_setting")
-            ? throw SqlException.Unsupported("current_setting beside set_config, other than in the arguments of its only call,", start)
-            : onlyChanges ? SettingsUse.OnlyChanges : SettingsUse.ChangesAndComputes;
-    }
 
     private static QueryStatement ParseQuery(TokenCursor tokens)
     {

@@ -12,16 +12,6 @@ internal abstract record SqlStatement(int Offset, int Length)
     public StatementFingerprint? Fingerprint { get; init; }
 }
 
-/// <summary>How a statement calls set_config.</summary>
-internal enum SettingsUse
-{
-    None,
-
-    /// <summary>It selects only results of set_config, so nothing in it depends on a new value.</summary>
-    OnlyChanges,
-    ChangesAndComputes,
-}
-
 /// <summary>SELECT, VALUES, TABLE, WITH, or a statement that writes rows.</summary>
 internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length) : SqlStatement(Offset, Length)
 {
@@ -44,23 +34,8 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     /// <summary>Null unless the statement is part of a routine.</summary>
     public VariableNames? Variables { get; init; }
 
-    /// <summary>True if the text calls setval.</summary>
-    public bool SetsSequences { get; init; }
-
-    public AdvisoryUse AdvisoryUse { get; init; }
-
-    public bool CallsStatisticsFunctions { get; init; }
-
-    public SettingsUse SettingsUse { get; init; }
-
-    /// <summary>True if the text calls pg_export_snapshot.</summary>
-    public bool ExportsSnapshot { get; init; }
-
-    /// <summary>True if the text calls nextval.</summary>
-    public bool TakesValues { get; init; }
-
-    /// <summary>True if the text calls currval or lastval.</summary>
-    public bool ReadsCurrentValues { get; init; }
+    /// <summary>Which of nextval, setval, currval and lastval the text calls.</summary>
+    public ImmutableArray<string> SequenceCalls { get; init; } = [];
 
     /// <summary>The first table that the text writes, or null.</summary>
     public TableSyntax? FirstWritten => Writes.FirstOrDefault()?.Table;

@@ -30,6 +30,9 @@ internal sealed class TokenCursor
     /// <summary>The calls so far whose names are not built in.</summary>
     public List<CallSyntax> RoutineCalls { get; } = [];
 
+    /// <summary>The calls so far of nextval, setval, currval and lastval.</summary>
+    public List<CallSyntax> SequenceCalls { get; } = [];
+
     public Token Current => _tokens[_next];
 
     public int Offset => Current.Offset;
@@ -65,30 +68,13 @@ internal sealed class TokenCursor
             : new(_text, Lexer.Split(note).ConvertAll(token => token with { Offset = start + token.Offset, End = start + token.End }));
     }
 
-    /// <summary>Returns how often the tokens from the offset to the one that was taken last call a function.</summary>
-    public int CountCallsFrom(int offset, string function) => CallsFrom(offset).Count(name => name == function);
-
-    /// <summary>Tells whether the tokens from the offset to the one that was taken last call a function.</summary>
-    public bool HasCallFrom(int offset, string function) => CallsFrom(offset).Contains(function, StringComparer.Ordinal);
-
-    /// <summary>Tells whether the same tokens call one of the <see cref="StatisticsFunctions"/> that the gateway computes.</summary>
-    public bool HasStatisticsCallFrom(int offset) => CallsFrom(offset).Any(StatisticsFunctions.Has);
-
-    /// <summary>Returns the names of the <see cref="RoutineCalls"/> in the same tokens.</summary>
+    /// <summary>Returns the names of the <see cref="RoutineCalls"/> from an offset on.</summary>
     public ImmutableArray<RoutineName> RoutineCallsFrom(int offset) =>
         [.. RoutineCalls.Skip(RoutineCalls.FindLastIndex(call => call.Offset < offset) + 1).Select(call => call.RoutineName).Distinct()];
 
-    /// <summary>Tells what the same tokens do with advisory locks.</summary>
-    public AdvisoryUse AdvisoryUseFrom(int offset) => CallsFrom(offset).Select(AdvisoryFunction.UseOf).DefaultIfEmpty().Max();
-
-    private IEnumerable<string> CallsFrom(int offset)
-    {
-        for (var i = _next - 2; i >= 0 && _tokens[i].Offset >= offset; i--)
-        {
-            if (_tokens[i] is { Kind: TokenKind.Word or TokenKind.QuotedName } name && _tokens[i + 1].Is("("))
-                yield return name.Text;
-        }
-    }
+    /// <summary>Does the same for the <see cref="SequenceCalls"/>.</summary>
+    public ImmutableArray<string> SequenceCallsFrom(int offset) =>
+        [.. SequenceCalls.Skip(SequenceCalls.FindLastIndex(call => call.Offset < offset) + 1).Select(call => call.Name).Distinct()];
 
     /// <summary>Returns a notice for each truncated name from the offset to the token that was taken last.</summary>
     public ImmutableArray<string> TruncationsFrom(int offset)

@@ -48,13 +48,13 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
     /// <summary>Executes statements with the locks of the session. One that calls their functions is the only one.</summary>
     public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run, SessionTransaction transaction)
     {
-        var calls = run.Queries is [{ Part.CallsAdvisoryFunctions: true }];
+        var calls = run.Queries is [{ UsesAdvisoryLocks: true }];
         if (Ending is { } ending)
         {
             return new([], ending);
         }
 
-        if (_core.Advisory.Find(_link) is null && run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }])
+        if (_core.Advisory.Find(_link) is null && run.Queries is [{ TakesAdvisoryLocks: true }])
         {
             _core.Advisory.Add(_link, request.Database);
         }
@@ -89,11 +89,12 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             }
 
             scope.SetRemaining(mayWaitLong ? remaining : scope.Remaining);
-            await AwaitAsync(session.EndStatementAsync(keepsLocks: !outcomes.Results.IsEmpty || KeepsLocks(outcomes.Error, isHere)));
+            var keepsLocks = !outcomes.Results.IsEmpty || (outcomes.Restart is null && KeepsLocks(outcomes.Error, isHere));
+            await AwaitAsync(session.EndStatementAsync(keepsLocks));
         }
 
         // The client must learn the outcome of its writes. Its connection ends after that.
-        var isDecided = commitsWrites && outcomes.Error is null or { Kind: GeoErrorKind.OutcomeUnknown };
+        var isDecided = commitsWrites && outcomes is { Restart: null, Error: null or { Kind: GeoErrorKind.OutcomeUnknown } };
         return !isDecided && Ending is { } lost ? new([], lost) : outcomes;
     }
 

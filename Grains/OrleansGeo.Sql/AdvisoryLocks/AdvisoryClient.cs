@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Plans;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -98,6 +100,8 @@ internal sealed class AdvisoryClient : IDisposable
             throw new StoreFailedException(SqlErrors.WithState(
                 GatewayServices.Deadline("the range of advisory locks did not answer in time; no lock was taken"),
                 SqlStates.CannotConnectNow)),
+        var unexpected when SqlErrors.State(unexpected) == SqlStates.FeatureNotSupported =>
+            throw StatementRestart.For(StatementNeeds.TakesLocks, unexpected),
         var error => throw new StoreFailedException(error),
     };
 

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Plans;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Computes the functions of advisory locks for one execution of statements.</summary>
@@ -35,14 +37,11 @@ internal sealed class AdvisoryFunctions(PartRun run, GatewayCalls calls)
 
     private async Task<bool> LockAsync(AdvisoryFunction function, AdvisoryId id)
     {
-        var (request, connection) = (run.Request, run.Request.Whole.Sql.Connection);
+        var request = run.Request;
         StepErrors.Require(CallerStore.RefusalOfWrites(request.Whole));
         if (request.Advisory is not { } client)
         {
-            StepErrors.Require(connection is not null && request.Part.Inner is not null ? AdvisoryErrors.Unannounced : null);
-            throw new SqlException(SqlStates.FeatureNotSupported, connection is null
-                ? $"{function.Name} is not supported in a request; it needs a connection to the port of SQL"
-                : $"{function.Name} needs the SQL port of a node");
+            throw StatementRestart.For(StatementNeeds.TakesLocks, AdvisoryErrors.Unannounced);
         }
 
         if (request.Block == BlockKind.Optimistic)
@@ -55,6 +54,6 @@ internal sealed class AdvisoryFunctions(PartRun run, GatewayCalls calls)
             IsOfTransaction = function.IsOfTransaction,
             Wait = function.Waits ? AdvisoryWait.Queue : AdvisoryWait.None,
         };
-        return await client.CallAsync(run.Scope, call, SessionSettings.DurationOf(connection!.Settings, SessionSettings.LockTimeout));
+        return await client.CallAsync(run.Scope, call, SessionSettings.DurationOf(request.Settings, SessionSettings.LockTimeout));
     }
 }

@@ -1,6 +1,7 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -76,6 +77,12 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         if (request.Part.IsReadOnly || block.State.Nearby is not null)
         {
             throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);
+        }
+
+        var path = SessionSettings.PathOf(request.Whole.Sql.Connection, DatabaseSchemas.In(request.Scope.View, block.Database));
+        if (request.Part.Inner is not null && path.Temporary is null && TemporaryStatements.Creates(statement, path))
+        {
+            throw StatementRestart.For(StatementNeeds.TemporarySchema, TemporaryStatements.NeedsConnection(0).Message);
         }
 
         if (statement is DatabaseStatement && !await DraftSettings.ArePossibleAsync(sql.Core, request.Scope, block.Database))

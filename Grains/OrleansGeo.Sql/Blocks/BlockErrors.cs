@@ -12,7 +12,8 @@ internal static class BlockErrors
 
     /// <summary>Adds advice if a transaction that has changed the schema, such as the restore of a dump, is too large as a whole.</summary>
     public static GeoError? InDraft(GeoError? error) =>
-        error is not { Kind: GeoErrorKind.TooLarge } || (error.Code == SqlErrors.Code && LargeWriteRules.AskedBy(error) is null) ? error
+        error is not { Kind: GeoErrorKind.TooLarge } || (error.Code == SqlErrors.Code && StatementRestart.LargeWriteOf(error) is null)
+        ? error
         : error with
         {
             Detail = $"{error.Detail}; divide the transaction, or send its statements one by one",

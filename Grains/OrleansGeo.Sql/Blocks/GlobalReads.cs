@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -166,7 +167,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         {
             return request.Part.FirstWritten is null
                 && (await sql.Preparer.PrepareAsync(request)).Plan is { NeedsPresent: false, ReadsDefinitions: false, ReadsRows: true } plan
-                && plan.Tables.All(table => Fits(table, remote));
+                && plan.Needs == StatementNeeds.None && plan.Tables.All(table => Fits(table, remote));
         }
         catch (Exception failure) when (failure is SqlException or StoreFailedException)
         {

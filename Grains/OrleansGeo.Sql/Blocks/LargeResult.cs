@@ -18,6 +18,7 @@ internal static class LargeResult
 
     /// <summary>False if the statement changes something, or if its second run could need rows that the first has not locked.</summary>
     public static bool CanRunTwice(PartPlan plan) => plan is { FirstWritten: null, UsesSequences: false, Routines: null }
+        && (plan.Needs & (StatementNeeds.ChangesSettings | StatementNeeds.AdvisoryLocks)) == StatementNeeds.None
         && (!plan.LocksRows || plan.Queries.All(static query => !MayReadOtherRows(query.Plan) || LocksLast(query.Plan)));
 
     /// <summary>True if a result has further pieces.</summary>

@@ -11,6 +11,9 @@ namespace OrleansGeo.Sql;
 /// <param name="MayLeave">True if it may end with a <see cref="RowsElsewhereException"/>.</param>
 internal sealed record BlockStep(StepSqlBlock Request, ScriptPart[]? Parts, bool MayLeave)
 {
+    /// <summary>True if a session of this node has sent it, which can restart a statement without a round trip.</summary>
+    public bool IsOfLocalSession { get; init; }
+
     /// <summary>Null unless it begins an optimistic transaction: the arguments of <see cref="RecentCommits.Begin"/>.</summary>
     public (HlcTimestamp SeenAt, HlcTimestamp CommittedAt, bool IsReadOnly)? Optimistic { get; init; }
 }
@@ -33,11 +36,13 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     private static readonly SqlText s_checkAll = new("SET CONSTRAINTS ALL IMMEDIATE", []);
     private static readonly ScriptPart s_checkAllPart = Script.ParsePart(s_checkAll.Text)[0];
 
-    private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
     private HlcTimestamp _committedAt;
     private AdvisoryClient? _advisory;
 
     public string Database => database;
+
+    /// <summary>The settings of its latest statement, with the changes that the statement has made.</summary>
+    public ImmutableSortedDictionary<string, string> Settings { get; private set; } = SqlSession.NoSettings;
 
     public OpenTransaction State { get; } = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
 
@@ -68,7 +73,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         && ReferenceEquals(State.Writes.Deferred, DeferredChecks.None);
 
     /// <summary>True also under snapshot isolation, which locks and writes in the same way.</summary>
-    public bool IsReadCommitted => Snapshot.Queries is not null || SessionSettings.IsReadCommitted(_settings);
+    public bool IsReadCommitted => Snapshot.Queries is not null || SessionSettings.IsReadCommitted(Settings);
 
     public BlockSnapshot Snapshot => field ??= new(sql, this);
 
@@ -77,7 +82,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>The COPY that waits for more data, or null. The client does not count as idle during a COPY.</summary>
     public OpenCopy? Copy { get; set; }
 
-    public TimeSpan IdleTimeout => Copy is null ? IdleTimeoutOf(_settings) : GeoLimits.IdleTimeoutMax;
+    public TimeSpan IdleTimeout => Copy is null ? IdleTimeoutOf(Settings) : GeoLimits.IdleTimeoutMax;
 
     private HlcTimestamp NewestCommit => HlcTimestamp.Later(_committedAt, State.Nearby?.Kept.NewestShown ?? HlcTimestamp.Zero);
 
@@ -105,25 +110,17 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         }
 
         var (error, changes, isPaused) = (refusal ?? await CatchUpAsync(scope, request), ImmutableArray<AuditName>.Empty, false);
-        var runsAgain = false;
+        var (runsAgain, changedSettings) = (false, ImmutableArray<SqlSettingChange>.Empty);
         for (var i = 0; i < request.Statements.Length && error is null && !isPaused; i++)
         {
-            TakeSettings(request.Statements[i].Connection);
-            var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
-            var statement = new BlockStatement(sql, this, scope, request.Statements[i])
-            {
-                MayLeave = mayLeave,
-                MayStream = request.Step.MayPause || (request.Step.MayStream && i == request.Statements.Length - 1),
-                EarlierBytes = bytes,
-                Large = request.Step.Large,
-                MayDefine = request.Step.MayOutlastCall || request.Statements[i].Connection is null,
-            };
+            var statement = BeginStatement(scope, step, i, bytes, changedSettings);
             scope.Draft = Draft;
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
             (bytes, changes, runsAgain) = (bytes + statement.ResultBytes, changes.AddRange(statement.Changes), statement.WillRunAgain);
             if (result is not null)
             {
                 results.Add(result);
+                changedSettings = FollowSettings(changedSettings, result.Settings);
                 isPaused = request.Step.MayPause && LargeResult.PausesStep(result, bytes, isLast: i == request.Statements.Length - 1);
             }
         }
@@ -150,8 +147,12 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             return AnswerOf(request.Step, results.DrainToImmutable(), error, changes);
         }
 
+        if (request.Step.End != SqlStepEnd.Discard)
+        {
+            error = await EndAsync(scope);
+        }
+
         // A commit with an unknown outcome may still be on its way, so its random keys must stay secret.
-        error = request.Step.End == SqlStepEnd.Discard ? null : await EndAsync(scope);
         var isSecret = error is { Kind: GeoErrorKind.OutcomeUnknown } && random.HasSecrets;
         return new(isSecret ? [] : results.DrainToImmutable(), error, IsOpen: false)
         {
@@ -228,15 +229,48 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         DraftEnded = Draft is null ? DraftEnded : sql.Drafts.Recovery.EndAsync(Draft.Record.Id);
     }
 
-    private void TakeSettings(SqlConnection? connection)
+    // The session sent all statements of the step before it knew of the settings that the functions of the earlier ones have changed.
+    private OpenTransactionRunner BeginStatement(
+        RequestState scope, BlockStep step, int position, long earlierBytes, ImmutableArray<SqlSettingChange> changedSettings)
     {
-        _settings = connection?.Settings ?? _settings;
-        if (IsEmpty && SessionSettings.IsSnapshotIsolation(_settings))
+        var (sent, text, isLast) = (step.Request.Step, step.Request.Statements[position], position == step.Request.Statements.Length - 1);
+        if (!changedSettings.IsEmpty && text.Connection is { } connection)
+        {
+            text = text with { Connection = connection with { Settings = SessionContext.Apply(connection.Settings, changedSettings) } };
+        }
+
+        TakeSettings(text.Connection?.Settings ?? Settings);
+        return new(sql, this, scope, text)
+        {
+            MayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global),
+            MayStream = sent.MayPause || (sent.MayStream && isLast),
+            EarlierBytes = earlierBytes,
+            Large = sent.Large,
+            MayDefine = sent.MayOutlastCall || text.Connection is null,
+            Granted = step.IsOfLocalSession ? PartRequest.GrantedTo(step.Parts![position], text.Connection!, isLast) : null,
+        };
+    }
+
+    private ImmutableArray<SqlSettingChange> FollowSettings(
+        ImmutableArray<SqlSettingChange> earlier, ImmutableArray<SqlSettingChange> later)
+    {
+        if (!later.IsEmpty)
+        {
+            TakeSettings(SessionContext.Apply(Settings, later));
+        }
+
+        return earlier.AddRange(later);
+    }
+
+    private void TakeSettings(ImmutableSortedDictionary<string, string> settings)
+    {
+        Settings = settings;
+        if (IsEmpty && SessionSettings.IsSnapshotIsolation(Settings))
         {
             Snapshot.Isolate();
         }
 
-        Holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout) ?? WaitMax;
+        Holder.Timeout = SessionSettings.DurationOf(Settings, SessionSettings.LockTimeout) ?? WaitMax;
     }
 
     private void BeginIfOptimistic(BlockStep step)
@@ -316,14 +350,14 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     }
 
     private Task<GeoError?> EndAsync(RequestState scope) =>
-        State.Writes.Deferred.Pending.IsEmpty && TemporarySchema.Of(_settings) is null ? CommitAsync(scope) : CheckAndCommitAsync(scope);
+        State.Writes.Deferred.Pending.IsEmpty && TemporarySchema.Of(Settings) is null ? CommitAsync(scope) : CheckAndCommitAsync(scope);
 
     // As a statement, the checks wait for locks, and begin again after a conflict.
     private async Task<GeoError?> CheckAndCommitAsync(RequestState scope)
     {
         scope.Draft = Draft;
         var violation = State.Writes.Deferred.Pending.IsEmpty ? null
-            : (await new BlockStatement(sql, this, scope, s_checkAll).RunAsync(s_checkAllPart)).Error;
+            : (await new OpenTransactionRunner(sql, this, scope, s_checkAll).RunAsync(s_checkAllPart)).Error;
         return violation ?? await CommitActions.RunAsync(sql, this, scope) ?? await CommitAsync(scope);
     }
 

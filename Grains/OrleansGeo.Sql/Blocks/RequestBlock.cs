@@ -75,8 +75,9 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         SqlErrors.IsRollback(error) ? OpenTransactionErrors.Conflict(error.Detail) : error;
 
     // The caller answers the other statements of a part without DDL.
-    private static IEnumerable<ScriptPart> StatementsOf(ScriptPart part) => (part.NeedsDraft ? part.Statements : part.Queries)
-        .Select(statement => new ScriptPart(part.First, [statement]) { IsReadOnly = part.IsReadOnly });
+    private static IEnumerable<ScriptPart> StatementsOf(ScriptPart part) => part.Statements.Length == 1 ? [part]
+        : (part.NeedsDraft ? part.Statements : part.Queries)
+            .Select(one => new ScriptPart(part.First, [one]) { IsReadOnly = part.IsReadOnly });
 
     private static bool UsesOnlyRows(ScriptPart? part) => part is { Queries.IsEmpty: false, Truncates: false };
 
@@ -163,6 +164,11 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         if (known is null)
         {
             Register(open);
+            if (request.Part.Statements[0] is DefinitionStatement { Changes: true } first)
+            {
+                await new StatementOrigins(_core, sql.DefinitionOf(request with { Scope = scope })).MarkBlockAsync(first);
+            }
+
             var draft = await open.Block.DraftAsync(scope);
             StepErrors.Require(await receipts.ClaimAsync(scope, new(_core, sql.Drafts, draft), draft, _receipt));
             known = await FindAsync(scope, _receipt);

@@ -75,9 +75,15 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
     private PartRequest RequestOf(QueryStatement query) =>
         request with { Part = new(request.Part.First, [query]) { Inner = request.Part.Inner } };
 
-    private async Task<PartPlan> PlanAsync() => statement.Query is { AsOfSystemTime: null, FirstWritten: null }
-        ? (await sql.Preparer.PrepareAsync(RequestOf(statement.Query))).Plan
-        : throw SqlException.Unsupported("CREATE TABLE … AS with AS OF SYSTEM TIME, or with writes in WITH", Offset);
+    private async Task<PartPlan> PlanAsync()
+    {
+        if (statement.Query is not { AsOfSystemTime: null, FirstWritten: null })
+        {
+            throw SqlException.Unsupported("CREATE TABLE … AS with AS OF SYSTEM TIME, or with writes in WITH", Offset);
+        }
+
+        return (await StatementRunner.BindAsync(sql, RequestOf(statement.Query))).Plan;
+    }
 
     private ImmutableArray<ColumnDefinition> ColumnsOf(PartPlan plan)
     {

@@ -16,7 +16,7 @@ internal sealed class CursorSettings(string? names, Settings declared)
     private readonly string[] _names = names?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <summary>Returns the settings of a query as a text, which its result takes to the node of the connection.</summary>
-    public static string NamesOf(SettingsUsed used) => used.IsAny ? Any : string.Join(
+    public static string NamesOf(SettingsUsed used) => !used.Names.IsEmpty ? Any : string.Join(
         ' ',
         used.Times.HasFlag(TimeUse.Zone) ? SessionTimes.Zone : "",
         (used.Times & (TimeUse.DateInput | TimeUse.DateOutput)) != TimeUse.None ? SessionTimes.DateStyle : "",

@@ -29,31 +29,28 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     private bool WasReplaced => plan.Truncated.Any(static table => table.Lineage is not null);
 
     /// <summary>
-    /// Executes a whole transaction, as a block if its tables are large. Attempts of one request may find different sizes, so the record of
-    /// the request decides: it holds either the outcome of deleting the rows, or the mark that sends every attempt to the block.
+    /// Executes a whole transaction if its tables are small, and else returns <see cref="RequestRecords.BlockMark"/>. Attempts of one
+    /// request may find different sizes, so the record of the request decides: it holds either the outcome of the deletion, or the mark.
     /// </summary>
-    public async Task<GeoResult<SqlResults>> RunAloneAsync(WriteAttempts attempts, TransactionRunner runner)
+    public async Task<GeoResult<SqlResults>> TryDeleteAsync(PartRun run)
     {
-        var block = new RequestBlock(sql, request);
-        GeoResult<SqlResults>? recorded = null;
         if (!await IsLargeAsync())
         {
             // The mark may have gone with the former rows of a table, which can be purged.
-            recorded = (WasReplaced ? await block.FindEarlierAsync() : null) ?? await attempts.RunAsync(runner);
-        }
-        else if (request.Name.IsSome && !PlantedBug.Is(BugLeavesNoMark))
-        {
-            recorded = await attempts.MarkAsBlockAsync(runner);
+            if (WasReplaced && await new RequestBlock(sql, request).FindEarlierAsync() is { } earlier)
+            {
+                return earlier;
+            }
+
+            return await new WriteAttempts(run).RunAsync();
         }
 
-        if (RequestRecords.WithoutMark(recorded) is { } outcome)
+        if (request.Name.IsSome && !PlantedBug.Is(BugLeavesNoMark))
         {
-            return outcome;
+            return await new WriteAttempts(run).MarkAsBlockAsync();
         }
 
-        // The block raises the versions of its tables, and must not be refused for the older ones when it begins again.
-        _scope.ForgetTables();
-        return await block.RunAsync();
+        return _scope.Fail<SqlResults>(RequestRecords.BlockMark);
     }
 
     /// <summary>Executes the statement in a block. Returns null if its rows are to be deleted.</summary>

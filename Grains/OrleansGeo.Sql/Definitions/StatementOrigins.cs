@@ -30,10 +30,19 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     /// <summary>Test builds only: a statement does not wait for a commit of DDL of which its node has not heard yet.</summary>
     public const string BugTrustsView = "sql.definition-trusts-view";
 
-    // Follows the region in a mark.
+    // These follow the region in the mark of a statement that is alone, and in that of the first statement of a RequestBlock.
     private const char Suffix = '\0';
+    private const char BlockSuffix = '\u0001';
 
     private readonly RequestState _scope = request.Scope;
+
+    /// <summary>Keeps other DDL from using the idempotency key of a block that begins with a statement.</summary>
+    /// <exception cref="StoreFailedException">Another request has used the key, or the store has failed.</exception>
+    public async Task MarkBlockAsync(DefinitionStatement statement)
+    {
+        var (_, first) = await MarkAsync(request.IdempotencyKey!, statement.Text, core.Host.Self.Region + BlockSuffix);
+        StepErrors.Require(first.EndsWith(BlockSuffix) ? null : IdempotencyTable.Mismatch);
+    }
 
     public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database)
     {
@@ -62,6 +71,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     private async Task<StatementOrigin> RecallAsync(string database, string key, string text)
     {
         var (written, first) = await MarkAsync(key, text, core.Host.Self.Region + Suffix);
+        StepErrors.Require(first.EndsWith(BlockSuffix) ? IdempotencyTable.Mismatch : null);
         StepErrors.Require(await core.AwaitViewAsync(_scope, written.Index));
         var at = written.Version;
         var (region, isPresent) = (first.TrimEnd(Suffix), !written.Replayed && IsUnchangedSince(database, at));

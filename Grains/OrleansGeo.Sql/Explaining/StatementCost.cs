@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Predicts where a statement would run alone, and its round trips between regions, with the prices of <c>/v1/explain</c>.
-/// <see cref="TransactionRunner"/>, <see cref="QueryAttempts"/> and <see cref="TransactionCoordinator"/> explain the steps. It reads no
+/// <see cref="AutocommitRunner"/>, <see cref="QueryAttempts"/> and <see cref="TransactionCoordinator"/> explain the steps. It reads no
 /// rows, so a row whose key does not tell its region counts as far away. Runs on the gateway's thread.
 /// </summary>
 internal sealed class StatementCost(PartRun run, StatementAccess access)

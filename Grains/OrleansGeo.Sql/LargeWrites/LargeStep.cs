@@ -85,8 +85,7 @@ internal sealed class LargeStep(
     {
         while (true)
         {
-            var plan = (await sql.Preparer.PrepareAsync(request)).Plan;
-            StepErrors.Require(request.RefusalOf(plan));
+            var plan = (await StatementRunner.BindAsync(sql, request)).Plan;
             if (await new BlockTables(sql, block, _scope).AdmitAsync(plan, locksTables: false))
             {
                 return plan;
@@ -121,7 +120,7 @@ internal sealed class LargeStep(
         {
             return await runOrdinary(request, _unused);
         }
-        catch (StoreFailedException failure) when (LargeWriteRules.AskedBy(failure.Error) is { } again)
+        catch (StoreFailedException failure) when (StatementRestart.LargeWriteOf(failure.Error) is { } again)
         {
             _unused = again.Unused;
             return null;

@@ -128,7 +128,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
                 await apply(chunk.Transaction, some);
                 first += await thread.OnGatewayAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
             }
-            catch (StoreFailedException failure) when (LargeWriteRules.AskedBy(failure.Error) is not null && some.Length > 1)
+            catch (StoreFailedException failure) when (StatementRestart.LargeWriteOf(failure.Error) is not null && some.Length > 1)
             {
                 count = (some.Length + 1) / 2;
             }
@@ -155,7 +155,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         block.State.Definitions = before;
         try
         {
-            var prepared = await sql.Preparer.PrepareAsync(request);
+            var prepared = await StatementRunner.BindAsync(sql, request);
             return prepared.Plan.Tables.Select(static table => table.Id).SequenceEqual(admitted.Tables.Select(static table => table.Id))
                 ? prepared
                 : throw new StoreFailedException(OpenTransactionErrors.TableChanged);
@@ -193,7 +193,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             await chunk.EnforceForeignKeysAsync(_tables);
         }
         catch (Exception failure) when (!Progress.PostponesOwnReferences && chunk.OwnReferences.Length > 0
-            && request.ErrorOf(failure) is { } error && LargeWriteRules.AskedBy(error) is null
+            && request.ErrorOf(failure) is { } error && StatementRestart.LargeWriteOf(error) is null
             && SqlErrors.State(error) is SqlStates.ForeignKeyViolation or SqlStates.LimitExceeded)
         {
             Progress.PostponesOwnReferences = true;

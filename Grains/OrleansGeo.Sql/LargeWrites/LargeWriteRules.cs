@@ -6,8 +6,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Decides which statements become a <see cref="LargeWrite"/>. A statement first runs in the ordinary way, and ends with an error that has
-/// the fact <see cref="SqlFacts.Size"/>. Its connection then sends it again, as a step that may take hours.
+/// Decides which statements become a <see cref="LargeWrite"/>. A statement first runs in the ordinary way, and ends with a
+/// <see cref="StatementRestart"/>. Its connection then sends it again, as a step that may take hours.
 /// </summary>
 internal static class LargeWriteRules
 {
@@ -23,28 +23,16 @@ internal static class LargeWriteRules
     // The changes of an ordinary statement with this much memory exceed the bytes of a transaction.
     private const long OrdinaryBytesMax = 160L << 20;
 
-    private const string UnusedFact = "unused";
-    private const string Exceeded = "exceeded";
-    private const string Many = "many";
-
     /// <summary>Returns the number of changes in one chunk.</summary>
     public static int ChunkRowsOf(PartRequest request) => IsAlways(request) || PlantedBug.Is(SmallTransactions) ? 2 : 10_000;
 
     /// <summary>Returns the memory for the index entries that <see cref="PlainInserts"/> sorts together.</summary>
     public static long EntryBytesMaxOf(PartRequest request) => ChunkRowsOf(request) * 5_000L;
 
-    /// <summary>Marks the error of a transaction that has no room for more reads or writes.</summary>
-    public static GeoError AsExceeded(GeoError error) => SqlErrors.With(error, SqlFacts.Size, Exceeded);
-
-    /// <summary>Returns null unless an error asks for a large write.</summary>
-    public static SqlLargeWrite? AskedBy(GeoError? error) => error?.Facts?.GetValueOrDefault(SqlFacts.Size) is { } size
-        ? new(IsOptional: size == Many, CopyPiece: 0, HasMore: false) { Unused = error.Facts.GetValueOrDefault(UnusedFact, "") }
-        : null;
-
     /// <summary>Adds the values that the statement has taken from sequences to such an error, so that they leave no gap.</summary>
     public static GeoError WithUnused(GeoError error, PartRun run) =>
         MayApply(run.Request.Whole.Sql, run.Request.Part) && run.Taken.Export() is [_, ..] unused
-            ? SqlErrors.With(error, UnusedFact, unused)
+            ? StatementRestart.WithUnused(error, unused)
             : error;
 
     /// <summary>True for a write of a connection.</summary>
@@ -58,7 +46,7 @@ internal static class LargeWriteRules
 
     /// <summary>Returns null if a statement can run in chunks.</summary>
     public static SqlException? RefusalOf(PartRequest request, PartPlan plan) =>
-        plan.LocksRows || request.Part.CallsAdvisoryFunctions ? Refusal("the statement also takes locks")
+        plan.LocksRows || request.UsesAdvisoryLocks(plan) ? Refusal("the statement also takes locks")
         : plan.FiresTriggers && request.Whole.Sql.Connection?.CopyData?.Rows is not null
             ? SqlException.Unsupported("an atomic import that fires triggers")
         : plan is { FiresTriggers: true } and ({ TriggersPrecedeRows: false } or { ActionsFireTriggers: true } or { CallsUseRows: true })
@@ -80,14 +68,13 @@ internal static class LargeWriteRules
 
         if (changes > state.Limits.RowsMax || bytes > OrdinaryBytesMax)
         {
-            return ErrorOf(Exceeded);
+            return ErrorOf(isOptional: false);
         }
 
         var isFirst = changes <= ChunkRowsOf(run.Request) && bytes < 2 * IRowSink.ChunkBytes;
-        return isFirst && !state.DeclinesLargeWrites && state.Nearby is null && RefusalOf(run.Request, run.Prepared.Plan) is null
-            && await IsFasterAsync(run.Core, run.Rows, run.Request, run.Prepared.Plan, state, state.EndsWithRequest)
-                ? ErrorOf(Many)
-                : null;
+        var isFaster = isFirst && !state.DeclinesLargeWrites && state.Nearby is null && RefusalOf(run.Request, run.Prepared.Plan) is null
+            && await IsFasterAsync(run.Core, run.Rows, run.Request, run.Prepared.Plan, state, state.EndsWithRequest);
+        return isFaster ? ErrorOf(isOptional: true) : null;
     }
 
     /// <summary>
@@ -131,6 +118,6 @@ internal static class LargeWriteRules
     private static bool IsAlways(PartRequest _) => false;
 #endif
 
-    private static GeoError ErrorOf(string size) =>
-        SqlErrors.With(SqlErrors.Of(new(SqlStates.LimitExceeded, "the statement writes too many rows"), ""), SqlFacts.Size, size);
+    private static GeoError ErrorOf(bool isOptional) =>
+        StatementRestart.AsLargeWrite(SqlErrors.Of(new(SqlStates.LimitExceeded, "the statement writes too many rows"), ""), isOptional);
 }

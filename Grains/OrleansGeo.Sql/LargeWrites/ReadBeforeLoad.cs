@@ -19,7 +19,7 @@ internal static class ReadBeforeLoad
         var part = request.Scope.Fork();
         part.ForgetTables();
         var past = request with { Scope = part, Whole = request.Whole with { Bound = new ReadBound.At(at) } };
-        var done = await sql.Transactions.RunAsync(past);
+        var done = await AutocommitRunner.RunAsync(sql, past);
         request.Scope.Join([part]);
         if (done.IsOk || !mayStream || SqlErrors.State(done.Error) != SqlStates.LimitExceeded)
         {
@@ -27,7 +27,7 @@ internal static class ReadBeforeLoad
         }
 
         var timeout = SessionSettings.StatementTimeoutOf(request.Whole.Sql.Connection!.Settings);
-        var first = await sql.Streams.BeginAsync(past, await sql.Preparer.PrepareAsync(past), timeout, block: null);
+        var first = await sql.Streams.BeginAsync(past, await StatementRunner.BindAsync(sql, past), timeout, block: null);
         return first.Value ?? throw new StoreFailedException(first.Error!);
     }
 

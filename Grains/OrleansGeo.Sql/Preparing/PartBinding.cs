@@ -43,6 +43,9 @@ internal readonly record struct NodeFacts(
     /// <inheritdoc cref="PartRequest.IndexedAt"/>
     public HlcTimestamp? IndexedAt { get; init; }
 
+    /// <inheritdoc cref="PartRequest.Settings"/>
+    public ImmutableSortedDictionary<string, string>? Settings { get; init; }
+
     /// <inheritdoc cref="RequestOptions.SignedIn"/>
     public string? SignedIn { get; init; }
 }
@@ -50,6 +53,8 @@ internal readonly record struct NodeFacts(
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
 internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node) : ISessionFacts, IRowIdSource
 {
+    private (string? Setting, SearchPath? Path) _path;
+
     /// <summary>The types of the parameters of the request, or of those that stand for its literals.</summary>
     public SqlType[] ParameterTypes { get; } =
         part.Inner?.Types ?? part.Template?.ToArray(static one => one.Type)
@@ -60,18 +65,25 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public SystemView View => node.View;
 
+    /// <summary>Set while the statements run, if they or their code may change settings.</summary>
+    public SessionContext? Session { get; set; } = part.Inner?.Caller.Site.Stack.Session;
+
+    /// <summary>The result of pg_export_snapshot; null until the transaction has exported its snapshot.</summary>
+    public HlcTimestamp? ExportedAt { get; set; }
+
     public PlanKey Key =>
         new(part.Statements, request.Database, node.CallerRegion, ParameterTypes, request.Sql.Connection is not null, PathKey, Times)
         {
             Transitions = Transitions?.Names,
         };
 
-    public ISystemCatalog Catalog => field ??= new CatalogSnapshot(node.View, request.Database, request.Sql.Rights)
-    {
-        Path = Path,
-        IsForDump = DumpCatalog.IsWantedBy(request.Sql.Connection),
-        QuotesAll = request.Sql.Connection?.Settings.GetValueOrDefault(DumpQuotes.Setting) == "on",
-    };
+    public ISystemCatalog Catalog => ReferenceEquals(field?.Path, Path) ? field
+        : field = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights)
+        {
+            Path = Path,
+            IsForDump = DumpCatalog.IsWantedBy(request.Sql.Connection),
+            QuotesAll = Settings.GetValueOrDefault(DumpQuotes.Setting) == "on",
+        };
 
     public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
@@ -79,7 +91,22 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public TransitionTables? Transitions => part.Inner?.Caller.Transitions;
 
-    private SearchPath Path => field ??= SessionSettings.PathOf(request.Sql.Connection, DatabaseSchemas.In(node.View, request.Database));
+    private ImmutableSortedDictionary<string, string> Settings => Session?.Settings ?? node.Settings ?? SqlSession.NoSettings;
+
+    private SearchPath Path
+    {
+        get
+        {
+            var setting = Settings.GetValueOrDefault(SearchPath.Setting);
+            if (_path.Path is null || _path.Setting != setting)
+            {
+                var connection = Session is null ? request.Sql.Connection : Session.Connection;
+                _path = (setting, SessionSettings.PathOf(connection, DatabaseSchemas.In(node.View, request.Database)));
+            }
+
+            return _path.Path;
+        }
+    }
 
     // A connection of a pool shares the plans of all others again, once its temporary tables are gone.
     private string PathKey =>
@@ -91,8 +118,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public UInt128? NextRowId() => node.RowIds is var (source, clock, id) ? source.Next(clock, id, node.Random) : null;
 
-    public string? SettingOf(string name) =>
-        SessionSettings.InQuery(request.Sql.Connection?.Settings ?? SqlSession.NoSettings, User, name.ToLowerInvariant());
+    public string? SettingOf(string name) => ExportedAt is { } at && name == SessionSettings.SystemTime ? at.ToString()
+        : SessionSettings.InQuery(Settings, User, name.ToLowerInvariant());
 
     /// <summary>Makes plans for this request alone.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -113,7 +140,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         return [.. execute.Arguments.Zip(oids, (argument, oid) =>
         {
             var (type, bytes) = (StatementParameters.TypeOf(oid, node.View, request.Database), new ArrayBufferWriter<byte>());
-            var value = ExpressionCompiler.Evaluate(Binder.BindArgument(argument, type, context), context);
+            var value = ExpressionCompiler.Evaluate(Binder.BindArgument(argument, type, ParameterTypes, context), context);
             if (value.IsNull)
             {
                 return Datum.Null;

@@ -2,6 +2,7 @@ using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Estimating;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -30,6 +31,7 @@ internal sealed class PartPlan
         var called = Queries.SelectMany(static query => query.Routines).Select(static call => call.Routine);
         (Routines, FiresTriggers) = (CalledRoutines.Of(called.Concat(triggered), catalog), triggered.Count > 0);
         Fences = Routines is null ? null : RoutineFences.Of(called, catalog);
+        Needs = Queries.Aggregate(CodeNeeds.Of(called, Routines, catalog), static (all, query) => all | query.Needs);
         Tables = [.. TablesOf(Queries).UnionBy(Routines?.Tables ?? [], static table => table.Id)];
         UsedTables = PlanTables.Of(catalog.View, Queries);
         Results = [.. Queries.Select(static query => ResultShape.Of(query))];
@@ -67,6 +69,9 @@ internal sealed class PartPlan
     }
 
     public ImmutableArray<PreparedQuery> Queries { get; }
+
+    /// <summary>What the statements need from their session, and what their routines and triggers are predicted to need.</summary>
+    public StatementNeeds Needs { get; }
 
     /// <summary>The columns of each query.</summary>
     public ImmutableArray<ResultShape> Results { get; }

@@ -15,6 +15,9 @@ internal sealed class PreparedPart(PartPlan plan, EvaluationContext context, Rea
 
     public EvaluationContext Context => context;
 
+    /// <summary>The source of the settings that the expressions read.</summary>
+    public PartBinding Binding => (PartBinding)context.Session!;
+
     public ReadBound Bound => bound;
 
     public ImmutableArray<PreparedQuery> Queries { get; } =

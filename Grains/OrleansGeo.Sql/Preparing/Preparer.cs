@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -33,6 +34,19 @@ internal sealed class Preparer(
     public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
         request, (preparer, part) => new ValueTask<SqlDescription>(RunBesideAsync(part, preparer.BindingOf(part).Describe)));
 
+    /// <summary>Returns the needs of a statement by the catalog that this node has now; null if it cannot bind the statement.</summary>
+    public async ValueTask<StatementNeeds?> TryFindNeedsAsync(PartRequest request)
+    {
+        try
+        {
+            return (await BindAsync(request)).Plan.Needs;
+        }
+        catch (Exception failure) when (failure is SqlException or StoreFailedException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns the timestamp that a statement gives to its whole block. It fails like <see cref="PrepareAsync"/>.</summary>
     public async Task<HlcTimestamp> FindSystemTimeAsync(PartRequest request, SqlStatement statement)
     {
@@ -60,8 +74,7 @@ internal sealed class Preparer(
 
     // Describe and the steps of a batch that execute nothing have only the deadline of their request.
     private Task<T> RunBesideAsync<T>(PartRequest request, Func<T> work) => threads.RunAsync(
-        request.Scope, work, SessionSettings.StatementTimeoutOf(request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings),
-        request.Part.Length);
+        request.Scope, work, SessionSettings.StatementTimeoutOf(request.Settings), request.Part.Length);
 
     private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
@@ -184,6 +197,7 @@ internal sealed class Preparer(
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,
             IndexedAt = request.IndexedAt,
+            Settings = request.Settings,
             SignedIn = scope.Options.SignedIn,
         };
         return new(whole, part, node);

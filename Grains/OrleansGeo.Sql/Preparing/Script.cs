@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -35,10 +36,10 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     public TableSyntax? FirstWritten { get; } = Statements.Select(Script.WrittenBy).FirstOrDefault(static table => table is not null);
 
     /// <summary>True if its text names functions that are not built in. Only their records tell whether they write.</summary>
-    public bool CallsRoutines { get; } = Statements.Any(static one => one is DoStatement || !Script.CallsOf(one).IsEmpty);
+    public bool CallsRoutines { get; } = Statements.Any(static one => one is DoStatement || Script.QueryOf(one)?.Calls is [_, ..]);
 
-    /// <summary>The work that its code and its routines may do. Only the node of its connection knows that.</summary>
-    public CodeEffects? Effects { get; init; }
+    /// <summary>The needs that an earlier attempt has reported to its session. Only the node of that session knows them.</summary>
+    public StatementNeeds Needs { get; init; }
 
     /// <summary>Null unless its only statement is one of a routine or of a DO.</summary>
     public InnerStatement? Inner { get; init; }
@@ -46,25 +47,13 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>True if it is a part of the query or write that has called its routine.</summary>
     public bool IsWithinStatement => Inner is { Caller.Site.IsOneStatement: true };
 
-    public AdvisoryUse AdvisoryUse { get; init; } = Statements.Select(Script.AdvisoryUseOf).DefaultIfEmpty().Max();
-
-    /// <summary>True if it calls a function of advisory locks. It is then not forwarded, and never runs as a stream.</summary>
-    public bool CallsAdvisoryFunctions => AdvisoryUse != AdvisoryUse.None;
-
     /// <summary>Null unless its only statement is a DECLARE.</summary>
     public CursorSyntax? Cursor => Statements is [QueryStatement query] ? query.Cursor : null;
 
-    /// <summary>How its only statement calls set_config.</summary>
-    public SettingsUse SettingsUse => Statements switch
-    {
-        [QueryStatement query] => query.SettingsUse,
-        [ExplainStatement { Analyze: true } explain] => explain.Statement.SettingsUse,
-        _ => SettingsUse.None,
-    };
-
     /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
     public bool Changes => !IsRolledBack && (FirstWritten is not null
-        || Statements.Any(static one => one is QueryStatement { SetsSequences: true } or DefinitionStatement { Changes: true }));
+        || Statements.Any(static one => one is DefinitionStatement { Changes: true }
+            || (one is QueryStatement query && query.SequenceCalls.Contains("setval"))));
 
     /// <summary>The same, and also true if one of its routines may do so.</summary>
     public bool MayChange => Changes || (CallsRoutines && !IsRolledBack);
@@ -120,21 +109,12 @@ internal sealed class Script
     public static TableSyntax? WrittenBy(SqlStatement statement) =>
         (statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement)?.FirstWritten;
 
-    public static AdvisoryUse AdvisoryUseOf(SqlStatement statement) => statement switch
+    /// <summary>Returns the query or write that a statement executes, or null.</summary>
+    public static QueryStatement? QueryOf(SqlStatement statement) => statement switch
     {
-        QueryStatement query => query.AdvisoryUse,
-        ExplainStatement { Analyze: true } explain => explain.Statement.AdvisoryUse,
-        CreateTableAsStatement create => create.Query.AdvisoryUse,
-        _ => AdvisoryUse.None,
-    };
-
-    public static ImmutableArray<RoutineName> CallsOf(SqlStatement statement) => statement switch
-    {
-        QueryStatement query => query.Calls,
-        ExplainStatement { Analyze: true } explain => explain.Statement.Calls,
-        CreateTableAsStatement create => create.Query.Calls,
-        DoStatement code => code.Outline.Calls,
-        _ => [],
+        ExplainStatement { Analyze: true } explain => explain.Statement,
+        CreateTableAsStatement create => create.Query,
+        _ => statement as QueryStatement,
     };
 
     private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax

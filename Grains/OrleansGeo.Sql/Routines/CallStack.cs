@@ -4,7 +4,8 @@ namespace OrleansGeo.Sql;
 
 /// <summary>The state that all calls of routines within one statement of a client share. They take turns with the node.</summary>
 /// <param name="context">The context of that statement.</param>
-internal sealed class CallStack(EvaluationContext context)
+/// <param name="session">Its session.</param>
+internal sealed class CallStack(EvaluationContext context, SessionContext session)
 {
     // An error is a small message between nodes, so it has only the last of many notices.
     private const int CharsInErrorMax = 32 << 10;
@@ -13,6 +14,8 @@ internal sealed class CallStack(EvaluationContext context)
     private int _savepoints;
 
     public CodeState Code { get; } = new(context);
+
+    public SessionContext Session => session;
 
     /// <summary>The catalog after the last statement.</summary>
     public required SystemView View { get; set; }
@@ -35,8 +38,15 @@ internal sealed class CallStack(EvaluationContext context)
     /// <summary>The cursors of all running calls.</summary>
     public List<CodeCursor> Cursors { get; } = [];
 
-    /// <summary>The values that the statements have taken from sequences, or null.</summary>
-    public SqlSequenceValues? Taken { get; private set; }
+    /// <summary>Returns the stack for the calls of a client's query or write.</summary>
+    public static CallStack Of(PartRun run, SessionContext session) => new(run.Prepared.Context, session)
+    {
+        View = run.Scope.View,
+        MayWrite = run.Request.Part.FirstWritten is not null
+            || (run.Request.Whole.Sql.MayWrite && run.Request.Part is { CallsRoutines: true, Cursor: null }),
+        MayDefine = run.Statement is { MayDefine: true },
+        LocksRows = run.Prepared.Plan.LocksRows,
+    };
 
     /// <summary>Returns the same instance as long as the catalog is unchanged, so that expressions stay compiled.</summary>
     public StoreCatalog CatalogOf(string database, SearchPath path) =>
@@ -46,8 +56,6 @@ internal sealed class CallStack(EvaluationContext context)
     /// <summary>The savepoints of a client have numbers as their names.</summary>
     public string NameSavepoint() => $"handler {++_savepoints}";
 
-    public void Note(SqlSequenceValue value) => Taken = (Taken ?? SqlSequenceValues.None).Then(value);
-
     /// <summary>Takes the messages and the sequences of a statement in the code.</summary>
     public void Note(SqlResult result)
     {
@@ -56,10 +64,10 @@ internal sealed class CallStack(EvaluationContext context)
             Code.Notify(message, isWarning: index >= result.Notices.Length);
         }
 
-        Taken = Join(Taken, result.Sequences);
+        session.NoteTaken(result.Sequences);
     }
 
-    /// <summary>Moves them to the result for the client, as far as its request has room for further messages.</summary>
+    /// <summary>Moves the messages to the result for the client, as far as its request has room for further messages.</summary>
     public SqlResult Finish(SqlResult result, WholeRequest request)
     {
         // The session may hide the notices, so they must not take the room of warnings.
@@ -72,7 +80,6 @@ internal sealed class CallStack(EvaluationContext context)
         {
             Notices = [.. notices, .. result.Notices],
             Warnings = [.. isCut ? warnings.Add(MessageCount.TooMany) : warnings, .. result.Warnings],
-            Sequences = Join(Taken, result.Sequences),
         };
     }
 
@@ -80,7 +87,7 @@ internal sealed class CallStack(EvaluationContext context)
     public GeoError? WithMessages(Exception failure, SqlConnection? connection)
     {
         if (connection is null || Code is { Notices: [], Warnings: [] }
-            || SqlErrors.OfFailure(failure, text: "") is not { Code: SqlErrors.Code } error || LargeWriteRules.AskedBy(error) is not null)
+            || SqlErrors.OfFailure(failure, text: "") is not { Code: SqlErrors.Code } error || StatementRestart.Of(error) is not null)
         {
             return null;
         }
@@ -97,7 +104,4 @@ internal sealed class CallStack(EvaluationContext context)
         var last = Enumerable.Reverse(messages).TakeWhile(one => (chars += 1 + one.Length) <= CharsInErrorMax).Reverse().ToList();
         return last is [] ? error : SqlErrors.With(error, fact, string.Join(SqlFacts.Separator, last));
     }
-
-    private static SqlSequenceValues? Join(SqlSequenceValues? earlier, SqlSequenceValues? later) =>
-        later is null ? earlier : earlier?.Then(later) ?? later;
 }

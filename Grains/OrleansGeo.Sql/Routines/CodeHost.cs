@@ -12,11 +12,11 @@ internal sealed class CodeHost : ICodeHost
 
     private readonly ICallSite _site;
     private readonly CodeHost? _caller;
-    private readonly SqlConnection? _connection;
     private readonly int _depth;
     private readonly bool _isVolatile;
     private readonly bool _isAtomic;
-    private int _savepoints;
+    private Dictionary<string, SessionMark>? _savepoints;
+    private (string? Path, StoreCatalog? Names) _catalog;
 
     private CodeHost(ICallSite site, BoundRoutine call)
     {
@@ -26,7 +26,6 @@ internal sealed class CodeHost : ICodeHost
         TriggerDepth = (_caller?.TriggerDepth ?? 0) + (site.IsInAction ? 1 : 0) + (routine.Syntax.Result is { IsTrigger: true } ? 1 : 0);
         _isVolatile = call.IsVolatile && _caller is not { _isVolatile: false };
         _isAtomic = _caller is { _isAtomic: true } || !(site is DoRun || routine.Syntax.IsProcedure);
-        _connection = routine.Syntax.SearchPath is { } path ? WithPath(path) : site.Request.Whole.Sql.Connection;
     }
 
     public ICallSite Site => _site;
@@ -39,8 +38,22 @@ internal sealed class CodeHost : ICodeHost
 
     public CodeState State => _site.Stack.Code;
 
-    public ISqlCatalog Catalog => field is StoreCatalog known && ReferenceEquals(known.View.Tables, _site.Stack.View.Tables) ? known
-        : field = _site.Stack.CatalogOf(Database, SessionSettings.PathOf(_connection, DatabaseSchemas.In(_site.Stack.View, Database)));
+    public ISqlCatalog Catalog
+    {
+        get
+        {
+            var (stack, path) = (_site.Stack, Session.Settings.GetValueOrDefault(SearchPath.Setting));
+            if (_catalog.Names is not { } known || !ReferenceEquals(known.View.Tables, stack.View.Tables) || _catalog.Path != path)
+            {
+                var schemas = DatabaseSchemas.In(stack.View, Database);
+                _catalog = (path, stack.CatalogOf(Database, SessionSettings.PathOf(Session.Connection, schemas)));
+            }
+
+            return _catalog.Names;
+        }
+    }
+
+    private SessionContext Session => _site.Stack.Session;
 
     private bool IsBesideSequences => _site.ChangesSequences || _caller is { IsBesideSequences: true };
 
@@ -50,14 +63,26 @@ internal sealed class CodeHost : ICodeHost
     public static async ValueTask<SqlValue> CallAsync(ICallSite site, BoundRoutine routine, SqlValue[] arguments)
     {
         var host = new CodeHost(site, routine) { Transitions = (TransitionTables?)routine.Transitions };
+        if (host._depth > DepthMax)
+        {
+            throw new SqlException(SqlStates.TooComplex, $"functions call each other more than {DepthMax} levels deep");
+        }
+
+        var outside = routine.Routine.Syntax.SearchPath is { } path ? host.Session.BeginPath(path) : (SessionMark?)null;
         try
         {
-            return host._depth <= DepthMax ? await RoutineRunner.CallAsync(routine, arguments, host)
-                : throw new SqlException(SqlStates.TooComplex, $"functions call each other more than {DepthMax} levels deep");
+            return await RoutineRunner.CallAsync(routine, arguments, host);
         }
         catch (Exception failure) when (failure is SqlException or CodeException)
         {
             throw CodeErrors.OfCall(failure);
+        }
+        finally
+        {
+            if (outside is { } mark)
+            {
+                host.Session.EndPath(mark);
+            }
         }
     }
 
@@ -102,6 +127,11 @@ internal sealed class CodeHost : ICodeHost
             (cursor == own ? null : cursor)?.Work.Admit(plan, _isVolatile);
         }
 
+        if (plan.Queries[0].Needs.HasFlag(StatementNeeds.CurrentValues) && IsBesideSequences)
+        {
+            throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
+        }
+
         if (plan.LocksRows)
         {
             RequireVolatile();
@@ -116,10 +146,15 @@ internal sealed class CodeHost : ICodeHost
 
     public string AddSavepoint()
     {
-        _savepoints++;
         var name = _site.Stack.NameSavepoint();
-        return _site.Transaction?.TryAddSavepoint(name, _site.Block?.Locks.Transaction.Count ?? 0) != false ? name : throw new SqlException(
-            SqlStates.LimitExceeded, $"a transaction can have {GeoLimits.SavepointsMax} savepoints and blocks with EXCEPTION at once");
+        if (_site.Transaction?.TryAddSavepoint(name, _site.Block?.Locks.Transaction.Count ?? 0) == false)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"a transaction can have {GeoLimits.SavepointsMax} savepoints and blocks with EXCEPTION at once");
+        }
+
+        (_savepoints ??= []).Add(name, Session.Mark);
+        return name;
     }
 
     public async ValueTask RollBackAsync(string savepoint) => await _site.Thread.OnGatewayAsync(() =>
@@ -133,12 +168,13 @@ internal sealed class CodeHost : ICodeHost
             _site.Transaction?.TryRollBackTo(savepoint);
         }
 
-        return Task.FromResult(FollowCatalog());
+        Session.ReturnTo(_savepoints![savepoint]);
+        return Task.FromResult(FollowStatement());
     });
 
     public void RemoveSavepoint(string savepoint)
     {
-        _savepoints--;
+        _savepoints!.Remove(savepoint);
         _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
     }
 
@@ -164,37 +200,32 @@ internal sealed class CodeHost : ICodeHost
         }
     }
 
-    // A request of REST has no settings of its own.
-    private SqlConnection WithPath(string path)
+    private SystemView FollowStatement()
     {
-        var (ms, micros) = Math.DivRem(State.Context.NowUnixMicroseconds, 1_000);
-        var connection = _site.Request.Whole.Sql.Connection
-            ?? new(EvaluationContext.DefaultUser, SqlSession.NoSettings, ms, [], []) { NowMicros = (int)micros };
-        return connection with { Settings = connection.Settings.SetItem(SearchPath.Setting, path) };
+        var level = Session.Mark.Changes.LastOrDefault(static one => one.Name == SessionSettings.MessageLevel)?.Value;
+        (State.DropsNotices, State.DropsWarnings) = (level is "warning" or "error", level == "error");
+        return _site.Stack.View = _site.Block?.Draft?.View ?? _site.Sql.Core.View;
     }
-
-    private SystemView FollowCatalog() => _site.Stack.View = _site.Block?.Draft?.View ?? _site.Sql.Core.View;
 
     private void Check(ScriptPart part)
     {
         switch (part.Statements[0])
         {
-            case SessionStatement.Set { Name: SessionSettings.MessageLevel, Value: not null, Earlier.IsEmpty: true }
-                when _site is DoRun && _caller is null && _savepoints == 0:
-                break;
             case var statement when CodeRules.RefusalOf(statement) is { } refusal:
                 throw refusal;
             case var statement when CodeRules.ChangesSchema(statement):
                 RequireWrites(part);
                 if (!_site.Stack.MayDefine)
                 {
-                    throw SqlException.Unsupported(
-                        "a change of the schema by a function, other than within DO or a plain statement on the SQL port,");
+                    throw StatementRestart.For(
+                        StatementNeeds.ChangesSchema,
+                        "code cannot change the schema during a COPY, a write of rows over REST, or an optimistic transaction");
                 }
 
                 break;
-            case QueryStatement { ReadsCurrentValues: true } when IsBesideSequences:
-                throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
+            case SessionStatement.Set { Tag: not "DO" }:
+                RequireVolatile();
+                break;
             case var _ when part.FirstWritten is not null:
                 RequireWrites(part);
                 break;
@@ -213,7 +244,12 @@ internal sealed class CodeHost : ICodeHost
     private void RequireWrites(ScriptPart part)
     {
         RequireVolatile();
-        StepErrors.Require(part.IsReadOnly ? throw SqlErrors.ReadOnly(0) : CallerStore.RefusalOfWrites(_site.Request.Whole));
+        if (part.IsReadOnly)
+        {
+            throw SqlErrors.ReadOnly(0);
+        }
+
+        StepErrors.Require(CallerStore.RefusalOfWrites(_site.Request.Whole));
         if (!_site.Stack.MayWrite)
         {
             throw SqlException.Unsupported("a write by a function that has a built-in name, or that a cursor or a view calls,");
@@ -225,11 +261,21 @@ internal sealed class CodeHost : ICodeHost
         StepErrors.Require(_site.Obstacle());
         try
         {
-            return await _site.ExecuteAsync(TextOf(text), part);
+            if (part.Statements[0] is not SessionStatement.Set last)
+            {
+                return await _site.ExecuteAsync(TextOf(text), part);
+            }
+
+            foreach (var set in last.Earlier.Add(last))
+            {
+                Session.Set(set.Name, set.Value!, set.IsLocal, isInCode: true);
+            }
+
+            return new([], []);
         }
         finally
         {
-            FollowCatalog();
+            FollowStatement();
         }
     }
 
@@ -239,12 +285,12 @@ internal sealed class CodeHost : ICodeHost
         Text = text,
         Parameters = [],
         Arrays = [],
-        Connection = _connection is not { } connection ? null : connection with
+        Connection = Session.Connection is not { } connection ? null : connection with
         {
             ParameterTypes = [],
             BinaryColumns = [],
             ResultTypes = [],
-            CurrentValues = _site.Stack.Taken is { } taken ? connection.CurrentValues?.Then(taken) : connection.CurrentValues,
+            CurrentValues = Session.Taken is { } taken ? connection.CurrentValues?.Then(taken) : connection.CurrentValues,
         },
     };
 }

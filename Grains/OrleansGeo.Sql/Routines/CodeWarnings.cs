@@ -70,11 +70,6 @@ internal sealed class CodeWarnings(DefinitionCatalog catalog, EvaluationContext 
             yield return "only a call tells the types of some variables, so the statements that use those were not checked";
         }
 
-        if (code.Statements.Exists(static one => one is QueryStatement { SettingsUse: not SettingsUse.None }))
-        {
-            yield return "set_config is not supported in a function";
-        }
-
         if (code.HasDynamicStatements)
         {
             yield return "the statements of EXECUTE are known only when it runs, so they were not checked";
@@ -89,9 +84,6 @@ internal sealed class CodeWarnings(DefinitionCatalog catalog, EvaluationContext 
 
     private string? ReasonInTrigger(SqlStatement statement, TableInfo table, TriggerSpec trigger) => statement switch
     {
-        _ when CodeRules.ChangesSchema(statement) => "a trigger cannot run DDL, TRUNCATE or LOCK TABLE",
-        QueryStatement { AdvisoryUse: not AdvisoryUse.None } or QueryStatement { ReadsCurrentValues: true } =>
-            "a trigger has no advisory locks and no currval if REST, a foreign key or PREPARE fires it",
         QueryStatement query when trigger.IsBefore && table.Spec.View is null && Writes(query, table) =>
             "a BEFORE trigger can write its own table only for the rows of a plain INSERT, UPDATE or DELETE; use an AFTER trigger",
         _ => null,

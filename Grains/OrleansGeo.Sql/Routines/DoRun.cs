@@ -4,19 +4,18 @@ using OrleansGeo.Sql.Procedures;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Executes the code of a DO in an <see cref="OpenBlock"/>. Each statement of SQL in it is a <see cref="BlockStatement"/> of its own, which
-/// can begin again or become a large write. After an error the block has failed, so the earlier ones never commit.
+/// Executes the code of a DO in an <see cref="OpenBlock"/>. Each statement of SQL in it has its own <see cref="OpenTransactionRunner"/>,
+/// so it can restart or become a large write. After an error the block has failed, so the earlier statements never commit.
 /// </summary>
 internal sealed class DoRun : ICallSite
 {
     private static readonly ScriptPart s_empty = Script.ParsePart("SELECT")[0];
 
-    private readonly BlockStatement _statement;
+    private readonly OpenTransactionRunner _statement;
     private readonly MemoryShare _memory;
     private readonly HlcTimestamp _began;
-    private readonly List<SqlSettingChange> _settings = [];
 
-    private DoRun(SqlServices sql, BlockStatement statement, PartRequest request, CallStack stack, MemoryShare memory)
+    private DoRun(SqlServices sql, OpenTransactionRunner statement, PartRequest request, CallStack stack, MemoryShare memory)
     {
         (Sql, _statement, Request, Stack, _memory) = (sql, statement, request, stack, memory);
         (Thread, _began) = (new(sql.Core.Host, isLight: false), request.StatementBegan!.Value);
@@ -37,29 +36,40 @@ internal sealed class DoRun : ICallSite
     public bool IsOneStatement => Request.Part.IsWithinStatement;
 
     /// <inheritdoc cref="BlockDefinition.RunAsync"/>
-    public static async Task<SqlResult> RunAsync(SqlServices sql, BlockStatement statement, PartRequest request, DoStatement code)
+    public static async Task<SqlResult> RunAsync(SqlServices sql, OpenTransactionRunner statement, PartRequest request, DoStatement code)
     {
         var routine = await sql.Planning.RunAsync(request.Scope, () => RoutineRunner.Of(code));
         request = request with { StatementBegan = request.StatementBegan ?? sql.Core.Defaults.Clock.Read() };
-        var stack = request.Part.Inner?.Caller.Site.Stack ?? new((await sql.Preparer.PrepareAsync(request with { Part = s_empty })).Context)
+        if (request.Part.Inner?.Caller.Site.Stack is { } outer)
         {
-            View = request.Scope.View,
-            MayWrite = true,
-            MayDefine = true,
-        };
-        using var memory = sql.Memory.Open(request.Scope);
-        var run = new DoRun(sql, statement, request, stack, memory);
+            return await CallAsync(outer);
+        }
+
+        var catalog = StoreCatalog.OfNames(request.Scope.View, request.Whole.Database, request.Whole.Sql.Connection);
+        if (request.Granted is not null)
+        {
+            StatementRunner.RequireNeeds(request, await sql.Planning.RunAsync(request.Scope, () => CodeNeeds.Of(code, catalog)));
+        }
+
+        var prepared = await sql.Preparer.PrepareAsync(request with { Part = s_empty });
+        using var session = new SessionContext(request, prepared, statement.Block.Holder);
+        var stack = new CallStack(prepared.Context, session) { View = request.Scope.View, MayWrite = true, MayDefine = true };
         try
         {
-            await run.Thread.RunAsync(run, site => CodeHost.CallAsync(site, routine, []));
+            return session.AddTo(stack.Finish(await CallAsync(stack), request.Scope.Whole));
         }
-        catch (Exception failure) when (request.Part.Inner is null && stack.WithMessages(failure, request.Whole.Sql.Connection) is { } told)
+        catch (Exception failure) when (stack.WithMessages(failure, request.Whole.Sql.Connection) is { } told)
         {
             throw new StoreFailedException(told);
         }
 
-        var result = new SqlResult([], []) { Command = code.Command, Settings = [.. run._settings] };
-        return request.Part.Inner is null ? stack.Finish(result, request.Scope.Whole) : result;
+        async Task<SqlResult> CallAsync(CallStack calls)
+        {
+            using var memory = sql.Memory.Open(request.Scope);
+            var run = new DoRun(sql, statement, request, calls, memory);
+            await run.Thread.RunAsync(run, site => CodeHost.CallAsync(site, routine, []));
+            return new([], []) { Command = code.Command };
+        }
     }
 
     public GeoError? Obstacle() => Request.Scope.IsOver ? SqlErrors.OutOfTime : ChargeMemory();
@@ -73,11 +83,6 @@ internal sealed class DoRun : ICallSite
 
     public async Task<SqlResult> ExecuteAsync(SqlText text, ScriptPart part)
     {
-        if (part.Statements[0] is SessionStatement.Set set)
-        {
-            return SetMessageLevel(set);
-        }
-
         var scope = Request.Scope.Fork();
         try
         {
@@ -87,15 +92,5 @@ internal sealed class DoRun : ICallSite
         {
             Request.Scope.Join([scope]);
         }
-    }
-
-    // Scripts silence the notices of DROP IF EXISTS in this way. The connection gets the change with the result.
-    private SqlResult SetMessageLevel(SessionStatement.Set set)
-    {
-        var level = SessionSettings.Read(set.Name, set.Value)!;
-        _settings.RemoveAll(earlier => earlier.IsLocal || !set.IsLocal);
-        _settings.Add(new(set.Name, level, set.IsLocal));
-        (Stack.Code.DropsNotices, Stack.Code.DropsWarnings) = (level is "warning" or "error", level == "error");
-        return new([], []);
     }
 }

@@ -9,6 +9,7 @@ namespace OrleansGeo.Sql;
 internal sealed class InnerStatement(CodeHost caller, CodeStatement statement) : IResultRows
 {
     private readonly List<SqlValue[]> _rows = [];
+    private readonly SessionMark _session = caller.Site.Stack.Session.Mark;
     private long _bytes;
 
     public CodeHost Caller => caller;
@@ -34,6 +35,7 @@ internal sealed class InnerStatement(CodeHost caller, CodeStatement statement) :
     public void Begin(PartPlan plan)
     {
         caller.Admit(plan, Cursor);
+        caller.Site.Stack.Session.ReturnTo(_session);
         Cursor?.Restart();
         _rows.Clear();
         (Plan, _bytes, Count) = (plan, 0, 0);

@@ -33,14 +33,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     public PartRequest Request => run.Request;
 
-    public CallStack Stack { get; init; } = run.Request.Part.Inner?.Caller.Site.Stack ?? new(run.Prepared.Context)
-    {
-        View = run.Scope.View,
-        MayWrite = run.Request.Part.FirstWritten is not null
-            || (run.Request.Whole.Sql.MayWrite && run.Request.Part is { CallsRoutines: true, Cursor: null }),
-        MayDefine = run.Statement is { MayDefine: true },
-        LocksRows = run.Prepared.Plan.LocksRows,
-    };
+    public required CallStack Stack { get; init; }
 
     public required QueryThread Thread { get; init; }
 
@@ -64,6 +57,9 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     /// <summary>True while a trigger runs that may write the tables of the statement.</summary>
     public bool AllowsOwnTables { get; set; }
+
+    /// <summary>True if the calls are made while foreign keys are enforced.</summary>
+    public bool EnforcesKeys { get; init; }
 
     // A window of PostgreSQL reads only as far as its frame needs. Ours may read further before it returns a row.
     private bool CallsBelowWindow => _callsBelowWindow ??= !query.WrittenTables.IsEmpty
@@ -101,9 +97,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         }
 
         AllowsOwnTables = mayWriteTable && !_hasChanges;
-        var definitions = transaction.Definitions;
         var value = await CodeHost.CallAsync(this, routine, arguments);
-        RequireSameTables(definitions, transaction.Definitions);
         if (!ReferenceEquals(own, transaction.Writes) && !PlantedBug.Is(BugSeesOwnCalls))
         {
             (_hidden, transaction.Writes) = ((own, transaction.Writes), own);
@@ -117,9 +111,12 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     {
         if (_hidden is var (own, all))
         {
-            Transaction!.Writes = ReferenceEquals(own, Transaction.Writes) ? all
-                : throw SqlException.Unsupported("a function that writes, beside a sequence that the transaction has restarted,");
-            _hidden = null;
+            if (!ReferenceEquals(own, Transaction!.Writes))
+            {
+                throw SqlException.Unsupported("a function that writes, beside a sequence that the transaction has restarted,");
+            }
+
+            (Transaction.Writes, _hidden) = (all, null);
         }
     }
 
@@ -153,8 +150,11 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         var began = WallTimes.Of(context.StatementUnixMicroseconds ?? context.NowUnixMicroseconds);
         if (run.Statement is { } caller)
         {
-            var statement = new BlockStatement(Sql, caller.Block, run.Scope, text) { Began = began, MayLeave = mayLeave };
-            return await caller.RunWithinAsync(statement, part);
+            var statement = new OpenTransactionRunner(Sql, caller.Block, run.Scope, text) { Began = began, MayLeave = mayLeave };
+            var definitions = caller.Block.State.Definitions;
+            var result = await caller.RunWithinAsync(statement, part);
+            RequireSameTables(definitions, caller.Block.State.Definitions);
+            return result;
         }
 
         var request = Request with
@@ -165,13 +165,22 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
             StatementBegan = began,
             Kept = null,
         };
-        return part.Statements[0] is DefinitionStatement shown ? await Sql.DefineAsync(request, shown)
-            : await ExecuteAloneAsync(request, mayLeave);
+        if (part.Statements[0] is DefinitionStatement shown)
+        {
+            return await Sql.DefineAsync(request, shown);
+        }
+
+        return await new NestedRunner(Sql, reads, mayLeave).RunAsync(request);
     }
 
     // PostgreSQL changes one row after the other, and a volatile function sees the earlier ones. The outline may miss that it needs them.
     public void CheckBeside(PartPlan plan)
     {
+        if (!plan.Truncated.IsEmpty)
+        {
+            RequireUnused(plan.Truncated);
+        }
+
         var named = _hasChanges ? plan.Queries[0].Tables : plan.Queries[0].WrittenTables;
 
         // Foreign keys use tables too. Their checks would miss the rows that the statement has added or removed.
@@ -226,32 +235,20 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         Stack.HasWaited = false;
     }
 
-    private async Task<SqlResult> ExecuteAloneAsync(PartRequest request, bool mayLeave)
-    {
-        var prepared = await Sql.Preparer.PrepareAsync(request);
-        StepErrors.Require(request.RefusalOf(prepared.Plan));
-        using var memory = Sql.Memory.Open(run.Scope);
-        var inner = new PartRun(Sql, request, prepared, memory) { MayLeave = mayLeave };
-        if (reads is not SqlTransaction transaction)
-        {
-            return prepared.Plan.Tables.IsEmpty ? (await new RequestRun(inner, reads).RunAsync()).Items[0]
-                : throw SqlException.Unsupported("this use of a table by a function");
-        }
-
-        var own = new SqlTransaction(inner, transaction.State) { Locks = transaction.Locks };
-        foreach (var table in prepared.Plan.Tables)
-        {
-            StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, table));
-        }
-
-        return (await new RequestRun(inner, own).RunAsync()).Items[0];
-    }
-
     private void RequireSameTables(ImmutableSortedDictionary<long, TableInfo> before, ImmutableSortedDictionary<long, TableInfo> after)
     {
-        foreach (var table in ReferenceEquals(before, after) ? [] : query.Tables.Select(StoreCatalog.InfoOf))
+        if (!ReferenceEquals(before, after))
         {
-            if (!ReferenceEquals(before.GetValueOrDefault(table.Id), after.GetValueOrDefault(table.Id)))
+            RequireUnused(after.Values.Where(table => !ReferenceEquals(before.GetValueOrDefault(table.Id), table))
+                .Select(table => before.GetValueOrDefault(table.Id) ?? Sql.Core.View.TableOf(table.Id)?.Info ?? table));
+        }
+    }
+
+    private void RequireUnused(IEnumerable<TableInfo> changed)
+    {
+        foreach (var table in changed)
+        {
+            if (query.Tables.Any(own => StoreCatalog.InfoOf(own).Id == table.Id) || (EnforcesKeys && TableWait.LinkedTo(table).Any()))
             {
                 throw new SqlException(
                     SqlStates.ObjectInUse, $"a function cannot change the table \"{table.Spec.Name}\" while its calling statement uses it");

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>Computes each <see cref="GatewayFunction"/> for one execution of statements, on the gateway's thread.</summary>
-internal sealed class GatewayCalls(PartRun run)
+internal sealed class GatewayCalls(PartRun run, RequestRun statement)
 {
     // No request lasts so long.
     private const double SleepSecondsMax = 86_400;
@@ -14,7 +14,6 @@ internal sealed class GatewayCalls(PartRun run)
     private readonly List<string> _warnings = [];
     private LiveReads? _live;
     private SessionCalls? _sessions;
-    private SettingCalls? _settings;
 
     /// <summary>The reads of the running statement.</summary>
     public LiveReads Live => _live ??= new(run);
@@ -27,7 +26,7 @@ internal sealed class GatewayCalls(PartRun run)
     public Task<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => function.Name switch
     {
         GatewayFunction.Sleep => SleepAsync(arguments[0].AsDouble),
-        GatewayFunction.SetConfig => Task.FromResult((_settings ??= new(run)).Call(arguments)),
+        GatewayFunction.SetConfig => Task.FromResult(SetConfig(arguments)),
         GatewayFunction.BackendPid => Sessions.OwnPidAsync(),
         GatewayFunction.BlockingPids => Sessions.BlockersAsync((int)arguments[0].AsInt64),
         GatewayFunction.CancelBackend => Sessions.EndAsync((int)arguments[0].AsInt64, terminates: false),
@@ -47,17 +46,24 @@ internal sealed class GatewayCalls(PartRun run)
         }
     }
 
-    /// <summary>Returns the result of the statement that has ended, with its warnings and settings.</summary>
+    /// <summary>Returns the result of the statement that has ended, with its warnings.</summary>
     public SqlResult Finish(SqlResult result)
     {
-        result = result with
-        {
-            Warnings = [.. result.Warnings, .. _live?.Warnings ?? [], .. _warnings],
-            Settings = _settings?.Changes ?? [],
-        };
-        (_live, _sessions, _settings) = (null, null, null);
+        result = result with { Warnings = [.. result.Warnings, .. _live?.Warnings ?? [], .. _warnings] };
+        (_live, _sessions) = (null, null);
         _warnings.Clear();
         return result;
+    }
+
+    private SqlValue SetConfig(SqlValue[] arguments)
+    {
+        if (arguments[0].IsNull || arguments[1].IsNull)
+        {
+            throw SqlException.Unsupported("set_config with a name or value that is null");
+        }
+
+        var (name, isLocal) = (arguments[0].AsText.ToLowerInvariant(), !arguments[2].IsNull && arguments[2].IsTrue);
+        return SqlValue.Text(statement.Session.Set(name, arguments[1].AsText, isLocal, isInCode: run.Request.Part.Inner is not null));
     }
 
     private async Task<SqlValue> SleepAsync(double seconds)

@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -41,6 +42,16 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The block of the statement, whose transaction may have begun long before.</summary>
     public BlockKind Block { get; init; }
 
+    /// <summary>The needs that its session has met. Null if no session on this node could meet others.</summary>
+    public StatementNeeds? Granted { get; init; }
+
+    /// <summary>The settings that differ from their defaults. Over REST, earlier statements of the transaction have set them.</summary>
+    public ImmutableSortedDictionary<string, string> Settings
+    {
+        get => Whole.Sql.Connection?.Settings ?? field ?? SqlSession.NoSettings;
+        init;
+    }
+
     /// <summary>Null unless it has a <see cref="SqlConnection.Advisory"/>.</summary>
     public AdvisoryClient? Advisory { get; init; }
 
@@ -57,8 +68,24 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     public HlcTimestamp? IndexedAt { get; init; }
 
     /// <summary>True if the request has no statement but the queries and writes of this part.</summary>
-    public bool IsWholeText => Part.First == 0 && Part.Queries.Length == Part.Statements.Length
-        && Whole.Sql.Text.AsSpan(Part.Offset + Part.Length).TrimEnd().TrimEnd(';').IsWhiteSpace();
+    public bool IsWholeText => Part.First == 0 && Part.Queries.Length == Part.Statements.Length && EndsText;
+
+    /// <summary>True if no statement of the request follows this part.</summary>
+    public bool EndsText => Whole.Sql.Text.AsSpan(Part.Offset + Part.Length).TrimEnd().TrimEnd(';').IsWhiteSpace();
+
+    /// <summary>Returns the <see cref="Granted"/> of a statement that a session of this node has sent.</summary>
+    /// <param name="part">The statement.</param>
+    /// <param name="connection">The properties that it was sent with.</param>
+    /// <param name="isLast">True if no other statement was sent after it.</param>
+    public static StatementNeeds GrantedTo(ScriptPart part, SqlConnection connection, bool isLast) =>
+        part.Needs | StatementNeeds.ExportedSnapshot
+        | (isLast ? StatementNeeds.ChangesSettings : StatementNeeds.None)
+        | (connection.Advisory is null ? StatementNeeds.ReleasesLocks : StatementNeeds.None)
+        | (connection.CurrentValues is null ? StatementNeeds.None : StatementNeeds.CurrentValues);
+
+    /// <summary>True if a plan may take or release advisory locks. It then runs on one node, and returns its rows at once.</summary>
+    public bool UsesAdvisoryLocks(PartPlan plan) =>
+        Advisory is not null && ((plan.Needs | Part.Needs) & StatementNeeds.AdvisoryLocks) != StatementNeeds.None;
 
     /// <inheritdoc cref="SqlErrors.OfFailure"/>
     public GeoError? ErrorOf(Exception failure) => SqlErrors.OfFailure(failure, Whole.Sql.Text, Part.Offset);

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Explaining;
+using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql;
 
@@ -25,6 +26,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private GatewayCalls? _calls;
     private QueryCalls? _routines;
+    private SessionContext? _session;
     private StatementMemory _memory;
     private long _heldBytes;
     private bool _isMemoryScarce;
@@ -40,6 +42,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     /// <summary>Null unless the present statement calls code, or is a part of some.</summary>
     public CallStack? Stack => _routines?.Stack ?? run.Request.Part.Inner?.Caller.Site.Stack;
+
+    /// <summary>The session of the client's statement. It is created when the statement first calls code or set_config.</summary>
+    public SessionContext Session => run.Request.Part.Inner?.Caller.Site.Stack.Session
+        ?? (_session ??= new(run.Request, run.Prepared, run.Statement?.Block.Holder ?? run.Scope.Holder));
 
     // Without a disk, an early spill would only fail a statement that fits into memory.
     long IQueryHost.WorkBytesMax => Spilling.WorkBytesMax / (_isMemoryScarce && Spilling.NodeBytesMax > 0 ? ScarceShare : 1);
@@ -127,13 +133,13 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         await _thread.OnGatewayAsync(async () =>
         {
             StepErrors.Require(ChargeMemory());
-            var value = await (_calls ??= new(run)).CallAsync(function, arguments);
+            var value = await (_calls ??= new(run, this)).CallAsync(function, arguments);
             (function is AdvisoryFunction ? Stack : null)?.Cursors.ForEach(static cursor => cursor.Work.NoteLock());
             Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
             return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
         });
 
-    ValueTask<SqlValue> IQueryHost.CallAsync(Planning.Plans.BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes) =>
+    ValueTask<SqlValue> IQueryHost.CallAsync(BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes) =>
         _routines!.CallAsync(routine, arguments, changes);
 
     // The node and the query take turns, so the state of the request is at rest.
@@ -141,7 +147,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         run.Core.Host.Time.GetElapsedTime(0).TotalMilliseconds, run.Scope.RowsRead, run.Scope.RoundTrips);
 
     Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) =>
-        _thread.OnGatewayAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run)).Live));
+        _thread.OnGatewayAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run, this)).Live));
 
     private GeoError? ReportMemory()
     {
@@ -162,37 +168,55 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         run.Request.Kept?.Dispose();
         _context.OwnRowVersion = _transaction is null ? null : this;
         var results = new SqlResult[run.Prepared.Queries.Length];
-        for (var i = 0; i < results.Length; i++)
+        try
         {
-            try
+            for (var i = 0; i < results.Length; i++)
             {
-                _routines = run.Prepared.Queries[i].Routines.IsEmpty && !run.Prepared.Plan.FiresTriggers ? null
-                    : await BeginCallsAsync(run.Prepared.Queries[i]);
-                var result = await (_routines is { Versions.AreConfirmed: false }
-                    ? ExecuteAndConfirmAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i])
-                    : ExecuteAsync(run.Prepared.Queries[i], run.Prepared.Plan.Results[i]));
-                result = _routines?.Finish(result) ?? result;
-                results[i] = _calls?.Finish(result) ?? result;
+                results[i] = await RunQueryAsync(i);
             }
-            catch (StoreFailedException failure) when (Large is null && LargeWriteRules.AskedBy(failure.Error) is not null)
-            {
-                throw new StoreFailedException(LargeWriteRules.WithUnused(failure.Error, run));
-            }
-            catch (Exception failure) when (ResultBytes <= ResultBytesMax && _routines?.WithMessages(failure) is { } told)
-            {
-                throw new StoreFailedException(Numbered(told, i) ?? told);
-            }
-            catch (Exception failure) when (Numbered(run.Request.ErrorOf(failure), i) is { } numbered)
-            {
-                throw new StoreFailedException(numbered);
-            }
-            finally
-            {
-                _routines?.Triggers?.Dispose();
-            }
+        }
+        finally
+        {
+            _session?.Dispose();
         }
 
         return new(ImmutableCollectionsMarshal.AsImmutableArray(results));
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<SqlResult> RunQueryAsync(int position)
+    {
+        var (query, shape) = (run.Prepared.Queries[position], run.Prepared.Plan.Results[position]);
+        try
+        {
+            _routines = null;
+            if (!query.Routines.IsEmpty || run.Prepared.Plan.FiresTriggers)
+            {
+                _routines = await BeginCallsAsync(query);
+            }
+
+            var running = _routines is { Versions.AreConfirmed: false } ? ExecuteAndConfirmAsync(query, shape) : ExecuteAsync(query, shape);
+            var result = await running;
+            result = _routines?.Finish(result) ?? result;
+            result = _calls?.Finish(result) ?? result;
+            return _session?.AddTo(result) ?? result;
+        }
+        catch (StoreFailedException failure) when (Large is null && StatementRestart.LargeWriteOf(failure.Error) is not null)
+        {
+            throw new StoreFailedException(LargeWriteRules.WithUnused(failure.Error, run));
+        }
+        catch (Exception failure) when (ResultBytes <= ResultBytesMax && _routines?.WithMessages(failure) is { } told)
+        {
+            throw new StoreFailedException(Numbered(told, position) ?? told);
+        }
+        catch (Exception failure) when (Numbered(run.Request.ErrorOf(failure), position) is { } numbered)
+        {
+            throw new StoreFailedException(numbered);
+        }
+        finally
+        {
+            _routines?.Triggers?.Dispose();
+        }
     }
 
     private GeoError? Numbered(GeoError? error, int query) =>
@@ -200,8 +224,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private Task<QueryCalls> BeginCallsAsync(PreparedQuery query) => _thread.OnGatewayAsync(async () =>
     {
-        var calls = new QueryCalls(run, query, this, reads) { Thread = _thread };
-        await (calls.Versions.AreConfirmed ? Task.CompletedTask : calls.Versions.ConfirmBeforeAsync());
+        var calls = new QueryCalls(run, query, this, reads) { Thread = _thread, Stack = Stack ?? CallStack.Of(run, Session) };
+        if (!calls.Versions.AreConfirmed)
+        {
+            await calls.Versions.ConfirmBeforeAsync();
+        }
+
         return calls;
     });
 
@@ -244,6 +272,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var cursor = run.Request.Part.Inner?.Cursor?.Rows;
         var sink = new StoreSink(run, _thread, _transaction, this);
+        var before = _routines is not null || query.Needs.HasFlag(StatementNeeds.ChangesSettings) ? Session.Mark : (SessionMark?)null;
         _routines?.Sink = sink;
         _routines?.Triggers = run.Prepared.Plan.FiresTriggers ? new(run, query, _routines) : null;
         await foreach (var batch in query.RunAsync(this, sink, this))
@@ -270,21 +299,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             StepErrors.Require(ResultBytes < MemoryShare.UnitBytes ? null : ChargeMemory());
         }
 
-        if (_routines is not null)
+        if (before is { } mark && mark.Changes != Session.Mark.Changes)
         {
-            _routines.EndCalls();
-            sink.RequireSameCurrentValues();
+            Session.RequireIndependent(query, _context, mark);
         }
 
-        if (_routines?.Triggers is { } triggers)
-        {
-            await triggers.FinishAsync(_transaction!);
-        }
-        else if (_transaction is { HasUncheckedWrites: true })
-        {
-            await _thread.OnGatewayAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync);
-        }
-
+        await EndWritesAsync(query, sink);
         if (query.Command == "EXPLAIN")
         {
             var cost = await _thread.OnGatewayAsync(new StatementCost(run, new(query, _context)).PredictAsync);
@@ -301,18 +321,32 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             : rows.ToResult() with { Command = query.Command, RowCount = count, Sequences = sink.Taken, Work = work };
     }
 
+    // Enforces the foreign keys, and fires the AFTER triggers.
+    private ValueTask EndWritesAsync(PreparedQuery query, StoreSink sink)
+    {
+        if (_routines is not null)
+        {
+            _routines.EndCalls();
+            sink.RequireSameCurrentValues();
+        }
+
+        return _routines?.Triggers is { } triggers ? triggers.FinishAsync(_transaction!)
+            : _transaction is not { HasUncheckedWrites: true } ? default
+            : new(_thread.OnGatewayAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync));
+    }
+
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch
     {
         _ when run.Request.Part.Inner is { } inner => inner,
         ({ } copy, _) => new CopyRows(copy, _context),
-        _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape, query.CursorSettings),
+        _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape, query.Settings),
         (_, { } connection) => ConnectionRows.Create(shape, connection.BinaryColumns, _context, connection.Settings),
         _ => new RequestRows(shape, _context),
     };
 
     private async Task KeepAsync(IResultRows rows)
     {
-        if (run.Request.Kept is not { } kept || rows is not IDivisibleRows divisible
+        if (run.Request.Kept is not { } kept || rows is not IDivisibleRows divisible || run.Request.UsesAdvisoryLocks(run.Prepared.Plan)
             || (!kept.HasMore && LargeResult.CanRunTwice(run.Prepared.Plan)))
         {
             throw ResultTooLarge();

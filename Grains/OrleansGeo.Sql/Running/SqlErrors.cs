@@ -117,7 +117,8 @@ internal static class SqlErrors
     public static GeoError OfRefusal(GeoError error, StepWrite? write = null) =>
         error.Kind == GeoErrorKind.AlreadyExists && write is not null ? Duplicate(error, write)
         : error.Code == OpenTransactionErrors.TooManyCode || TransactionRefusals.IsTooLarge(error)
-            ? LargeWriteRules.AsExceeded(Make(SqlStates.LimitExceeded, error.Detail) with { Facts = WithState(error).Facts })
+            ? StatementRestart.AsLargeWrite(
+                Make(SqlStates.LimitExceeded, error.Detail) with { Facts = WithState(error).Facts }, isOptional: false)
         : error.Kind is GeoErrorKind.Invalid or GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge && WithState(error) is var stated
             ? Make(stated.Facts![SqlFacts.State], error.Detail) with { Facts = stated.Facts }
         : error;

@@ -36,6 +36,9 @@ internal sealed class BatchCursor(SqlBatch batch)
     /// <summary>The statement with its parameters, if it is a query or a write; null until that is needed.</summary>
     public SessionQuery? Query { get; set; }
 
+    /// <summary>The result of the query for the arguments of an EXECUTE; null until it has run.</summary>
+    public SqlResult? Arguments { get; set; }
+
     /// <summary>True once the statement may change rows or the schema.</summary>
     public bool IsAdmitted { get; set; }
 
@@ -56,7 +59,7 @@ internal sealed class BatchCursor(SqlBatch batch)
 
     private void MoveTo(int statement)
     {
-        (_statement, Query, IsAdmitted) = (statement, null, false);
+        (_statement, Query, Arguments, IsAdmitted) = (statement, null, null, false);
         Alone = Parsed!.Statements.Length == 1 ? Parsed : null;
         if (statement >= Parsed.Statements.Length)
         {

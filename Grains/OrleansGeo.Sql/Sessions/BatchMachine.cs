@@ -23,9 +23,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     private bool? _ending;
     private bool _hasRunLast;
     private DefinitionPlace _place;
+    private RestartedStatements? _restarted;
 
-    /// <summary>The database, and the names in the present catalog.</summary>
-    public (string Database, TriggeredNames Names) Triggered { get; set; } = ("", TriggeredNames.Empty);
+    /// <inheritdoc cref="BatchCursor.Arguments"/>
+    public SqlResult? Arguments => _at.Arguments;
 
     public SessionState State { get; } = new(batch.Session, signedIn);
 
@@ -38,6 +39,13 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     /// <summary>Returns the next action; null when the batch has ended.</summary>
     public SessionAction? Next(long nowUnixMicros)
     {
+        if (_restarted is { IsEmpty: false } && !_results.HasEnded)
+        {
+            var run = _restarted.TakeNext();
+            _hasRunLast = run.Commit == CommitCause.EndOfBatch;
+            return run;
+        }
+
         while (HasStatement || _ending is not null)
         {
             try
@@ -91,7 +99,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     {
         var (results, error) = outcomes;
         int? commitIn = run.Commit switch { CommitCause.None => null, CommitCause.EndOfBatch => BatchResults.AtEnd, _ => _at.Index };
-        _results.Add(run.Queries, results, error is null ? null : Reported(error), commitIn);
+        var shown = run.Queries is [{ IsOfArguments: true }] ? [] : results;
+        _at.Arguments = shown.Length < results.Length ? results[0] : _at.Arguments;
+        _results.Add(run.Queries, shown, error is null ? null : Reported(error), commitIn);
         State.NoteSequences(run.Queries, outcomes);
         foreach (var result in results)
         {
@@ -101,7 +111,11 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             }
         }
 
-        if (outcomes.IsPaused)
+        if (outcomes.Restart is { } restart)
+        {
+            (_restarted ??= new(State)).Add(run, results.Length, restart);
+        }
+        else if (outcomes.IsPaused)
         {
             _results.Pause();
         }
@@ -135,6 +149,14 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         _at.Query = new(
             _at.Index, Start: 0, text with { Parameters = arguments, Connection = connection },
             State.IsReadOnly ? part with { IsReadOnly = true } : part);
+    }
+
+    /// <summary>Takes the query that computes the arguments of an EXECUTE.</summary>
+    public void ParsedArguments((string Text, int Start) query, ScriptPart part)
+    {
+        var text = TextOf(query.Text);
+        text = text with { Connection = text.Connection! with { BinaryColumns = [true], ResultTypes = [] } };
+        _at.Query = new(_at.Index, query.Start, text, State.IsReadOnly ? part with { IsReadOnly = true } : part) { IsOfArguments = true };
     }
 
     /// <summary>Ends the batch at a COPY, which continues with the batch that has its data.</summary>
@@ -190,8 +212,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         OpenCursors.Of(State.Session)?.Follow(State.Changed);
         return _at.Statement switch
         {
-            _ when _at.Alone is { Effects: null } one && (one.CallsRoutines || TriggerNeeds.MayConcern(one, Triggered)) =>
-                new SessionAction.Outline(one),
             QueryStatement { Cursor: { } cursor } when _at.Alone is { } part =>
                 _queued.Count > 0 ? Run(CommitCause.None) : Declare(part, cursor),
 
@@ -232,18 +252,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             return batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge();
         }
 
-        // Such a statement runs by itself. So no other is repeated with it, and the next one sees what the last holder has written.
-        if (_queued is [{ Part.CallsAdvisoryFunctions: true }] || (_queued.Count > 0 && part.CallsAdvisoryFunctions))
-        {
-            return Run(CommitCause.None);
-        }
-
-        // A statement takes the settings with it.
-        if (_queued is [.., { Part.SettingsUse: not SettingsUse.None }])
-        {
-            return Run(CommitCause.None);
-        }
-
         State.CheckOptimistic();
         var query = _at.Query ??= new(_at.Index, _at.Start, TextOf(_at.Text), State.IsReadOnly ? part with { IsReadOnly = true } : part);
         if (query.Writes && !_at.IsAdmitted)
@@ -261,14 +269,15 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             query = query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { CopyData = data } } };
         }
 
-        if (query.IsDefinition ? _queued.Count > 0 : query.ReadsCurrentValues && _queued.Exists(static earlier => earlier.MayTakeValues))
+        _queued.Add(query);
+        if (query.IsOfArguments)
         {
+            _at.Query = null;
             return Run(CommitCause.None);
         }
 
-        _queued.Add(query.ReadsCurrentValues ? WithCurrentValues(query) : query);
         _at.Advance();
-        return query is { CopyPiece: null, IsDefinition: false } ? null : Run(CommitCause.None);
+        return query.CopyPiece is null ? null : Run(CommitCause.None);
     }
 
     // The rows are collected after the query, which may still fail then. So no commit of other work goes with it.
@@ -345,14 +354,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
 
     private SessionAction.Run DefineInBlock(ScriptPart part)
     {
-        var query = new SessionQuery(_at.Index, _at.Start, TextOf(_at.Text), part);
-        _queued.Add(query.ReadsCurrentValues ? WithCurrentValues(query) : query);
+        _queued.Add(new(_at.Index, _at.Start, TextOf(_at.Text), part));
         _at.Advance();
         return Run(CommitCause.None);
     }
-
-    private SessionQuery WithCurrentValues(SessionQuery query) =>
-        query with { Sql = query.Sql with { Connection = CurrentValues.With(query.Sql.Connection!, State.Session) } };
 
     // Returns null if the block has nothing on any node.
     private SessionAction? Release()

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -42,7 +43,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;
         try
         {
-            for (; Next(now) is { } action; now = sql.Core.Defaults.Clock.ReadMicros())
+            for (; _machine.Next(now) is { } action; now = sql.Core.Defaults.Clock.ReadMicros())
             {
                 try
                 {
@@ -80,13 +81,6 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             : answer);
     }
 
-    // An earlier statement may have created a trigger.
-    private SessionAction? Next(long nowUnixMicros)
-    {
-        _machine.Triggered = (request.Database, sql.Core.View.TriggeredNames);
-        return _machine.Next(nowUnixMicros);
-    }
-
     private async Task<GeoError?> RefusalOfStartAsync()
     {
         try
@@ -104,7 +98,6 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private ValueTask PerformAsync(SessionAction action) => action switch
     {
         SessionAction.Parse parse => ParseAsync(parse.Text),
-        SessionAction.Outline outline => OutlineAsync(outline.Part),
         SessionAction.Run run => RunAsync(run),
         SessionAction.AdmitWrite write => Admit(write.Query),
         SessionAction.AdmitDefinition admit => AdmitAsync(admit.Definition),
@@ -124,17 +117,6 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask ParseAsync(string text) => _machine.Parsed(
         (await sql.Scripts.ParseAsync(scope, text, isPart: true, SessionSettings.StatementTimeoutOf(_machine.State.Changed)))[0]);
 
-    private async ValueTask OutlineAsync(ScriptPart part)
-    {
-        part = await sql.Effects.AddToAsync(scope, part, request.Database, _machine.State);
-        if (part.Effects!.Value.HasFlag(CodeEffects.ChangesSchema | CodeEffects.CreatesTemporaryTables))
-        {
-            sql.Temporary.Prepare(_machine.State);
-        }
-
-        _machine.Parsed(part);
-    }
-
     private async ValueTask UseCursorAsync(SessionAction.UseCursor use) =>
         _machine.Completed(await new CursorStatements(sql, request, _machine.State, Transaction).ExecuteAsync(use));
 
@@ -148,21 +130,27 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask RunAsync(SessionAction.Run run)
     {
         var meter = new WorkMeter(sql.Core, scope);
-        if (run.Queries is [{ Part.AdvisoryUse: AdvisoryUse.Takes }] && request.Batch.Session.Link is not null)
+        if (run.Queries is [{ TakesAdvisoryLocks: true }] && request.Batch.Session.Link is not null)
         {
             _advisory ??= NewAdvisory();
         }
 
         var draft = run.Commit != CommitCause.None && _machine.State.Block.HasDraft ? _machine.State.Block.Transaction : null;
         var outcomes = await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
-        if (draft is not null && !outcomes.IsPaused
+        if (outcomes.Restart?.Needs.HasFlag(StatementNeeds.TemporarySchema) == true && !_machine.State.IsReadOnly)
+        {
+            sql.Temporary.Prepare(_machine.State);
+        }
+
+        var isUnfinished = outcomes is { IsPaused: true } or { Restart: not null };
+        if (draft is not null && !isUnfinished
             && !await sql.Temporary.FollowCommitAsync(_machine.State, request.Database, new(draft.Node), outcomes.Error))
         {
             // It refuses the later statements of a session that has ended.
             _advisory ??= NewAdvisory();
         }
 
-        for (var i = 0; i < (outcomes.IsPaused ? outcomes.Results.Length : run.Queries.Length); i++)
+        for (var i = 0; i < (isUnfinished ? outcomes.Results.Length : run.Queries.Length); i++)
         {
             var hasSucceeded = i < outcomes.Results.Length && run.Commit == CommitCause.None;
             var query = run.Queries[i];
@@ -170,7 +158,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
 
         Count(meter, run, outcomes);
-        if (run.Queries is [{ Part.Cursor: { } cursor }] && outcomes.Error is null)
+        if (run.Queries is [{ Part.Cursor: { } cursor }] && outcomes is { Error: null, Restart: null })
         {
             outcomes = await new CursorDeclaration(sql, request, _machine.State, cursor).FinishAsync(Transaction, run, outcomes);
         }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -56,6 +57,32 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
         }
     }
 
+    // The computed values become parameters. A literal stays, because it gets its type from the prepared statement.
+    private static (PartRequest, SessionStatement.Execute) WithArguments(
+        PartRequest request, SessionStatement.Execute execute, SqlResult row)
+    {
+        if (row.Encoded is not { Messages: [var message] })
+        {
+            throw SqlException.Unsupported("a function that returns a set, in the arguments of EXECUTE,", execute.Offset);
+        }
+
+        var values = ImmutableArray.CreateBuilder<Datum>();
+        for (var rest = message.AsSpan()[sizeof(short)..]; !rest.IsEmpty;)
+        {
+            var length = BinaryPrimitives.ReadInt32BigEndian(rest);
+            values.Add(length < 0 ? Datum.Null : Datum.FromBytes(rest.Slice(sizeof(int), length).ToArray()));
+            rest = rest[(sizeof(int) + Math.Max(0, length))..];
+        }
+
+        var text = request.Whole.Sql with
+        {
+            Parameters = values.DrainToImmutable(),
+            Connection = request.Whole.Sql.Connection! with { ParameterTypes = [.. row.Columns.Select(static column => column.TypeOid)] },
+        };
+        var arguments = execute.Arguments.Select(static (one, i) => one is LiteralSyntax ? one : new ParameterSyntax(i + 1, one.Offset));
+        return (request with { Whole = request.Whole with { Sql = text } }, execute with { Arguments = [.. arguments] });
+    }
+
     private async Task PrepareAsync(PartRequest request, SessionStatement.Prepare prepare)
     {
         var link = Session.Link ?? throw SqlException.Unsupported("PREPARE on a SQL port in a process without a node", prepare.Offset);
@@ -97,8 +124,19 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
             throw new SqlException(SqlStates.SyntaxError, $"wrong number of parameters for prepared statement \"{name}\"");
         }
 
-        var arguments = await sql.Preparer.ValuesOfAsync(request, execute, types);
         var timeout = SessionSettings.StatementTimeoutOf(machine.State.Changed);
+        if (execute.ArgumentQuery is { } query && !types.IsEmpty)
+        {
+            if (machine.Arguments is not { } computed)
+            {
+                machine.ParsedArguments(query, (await sql.Scripts.ParseAsync(request.Scope, query.Text, isPart: true, timeout))[0]);
+                return;
+            }
+
+            (request, execute) = WithArguments(request, execute, computed);
+        }
+
+        var arguments = await sql.Preparer.ValuesOfAsync(request, execute, types);
         machine.Bound(prepared, (await sql.Scripts.ParseAsync(request.Scope, prepared.Text, isPart: true, timeout))[0], arguments);
     }
 }

@@ -41,9 +41,6 @@ internal abstract record SessionAction
     /// <summary>Parse a text; see <see cref="BatchMachine.Parsed"/>.</summary>
     public sealed record Parse(string Text) : SessionAction;
 
-    /// <summary>Find what the routines of a statement may do; see <see cref="BatchMachine.Parsed"/>.</summary>
-    public sealed record Outline(ScriptPart Part) : SessionAction;
-
     /// <summary>Check that the caller may write; see <see cref="BatchMachine.Admitted"/>.</summary>
     public sealed record AdmitWrite(SessionQuery Query) : SessionAction;
 

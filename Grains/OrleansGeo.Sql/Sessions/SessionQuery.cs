@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -9,34 +10,37 @@ namespace OrleansGeo.Sql;
 /// <param name="Part">The parsed statement.</param>
 internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptPart Part)
 {
+    /// <summary>Those of its <see cref="ScriptPart.Needs"/> that the session can meet.</summary>
+    public StatementNeeds Granted { get; init; }
+
+    /// <summary>Null unless it must run as a large write.</summary>
+    public SqlLargeWrite? Large { get; init; }
+
+    /// <summary>True if it computes the arguments of an EXECUTE. The client does not get its result.</summary>
+    public bool IsOfArguments { get; init; }
+
     public bool Writes =>
         Part.FirstWritten is not null
         || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable { IsShared: false };
 
     /// <summary>True if it may change the result of currval.</summary>
     public bool MayTakeValues =>
-        Part.FirstWritten is not null || Part.CallsRoutines || Query is { TakesValues: true } or { SetsSequences: true };
+        Part.FirstWritten is not null || Part.CallsRoutines
+        || Script.QueryOf(Part.Statements[0])?.SequenceCalls.Any(static name => name is "nextval" or "setval") == true;
 
-    public bool ReadsCurrentValues =>
-        Query is { ReadsCurrentValues: true } || MayDo(CodeEffects.ReadsCurrentValues);
+    public bool UsesAdvisoryLocks => (Granted & StatementNeeds.AdvisoryLocks) != StatementNeeds.None;
+
+    public bool TakesAdvisoryLocks => Granted.HasFlag(StatementNeeds.TakesLocks);
 
     /// <summary>Null unless it is a COPY with only a piece of its data.</summary>
     public SqlCopyData? CopyPiece => Sql.Connection?.CopyData is { IsPiece: true } piece ? piece : null;
 
-    private QueryStatement? Query => Part.Statements[0] switch
-    {
-        ExplainStatement explain => explain.Statement,
-        CreateTableAsStatement create => create.Query,
-        var other => other as QueryStatement,
-    };
-
     /// <summary>True for a statement about the catalog, LOCK TABLE, and code that may have them. It is a step of its own.</summary>
-    public bool IsDefinition => Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable || MayDo(CodeEffects.ChangesSchema);
+    public bool IsDefinition =>
+        Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable || Granted.HasFlag(StatementNeeds.ChangesSchema);
 
     /// <summary>True also if one of its routines may write. The routine may have changed since this node has read it.</summary>
     public bool MayWrite => Writes || (Part.CallsRoutines && !Part.IsReadOnly);
-
-    private bool MayDo(CodeEffects effect) => (Part.Effects & effect) == effect;
 }
 
 /// <summary>The outcome of statements that were executed together.</summary>
@@ -46,4 +50,7 @@ internal readonly record struct QueryOutcomes(ImmutableArray<SqlResult> Results,
 {
     /// <summary>True if the other statements and the commit were left out. See <see cref="SqlBatchAnswer.IsPaused"/>.</summary>
     public bool IsPaused { get; init; }
+
+    /// <summary>Null unless the other statements and the commit were left out, because one of them must be sent in another form.</summary>
+    public StatementRestart? Restart { get; init; }
 }

@@ -101,7 +101,7 @@ internal static class SessionTimes
             ? $"<{text}>{(text[0] == '+' ? '-' : '+')}{text[1..]}"
             : null;
 
-    private static TimeSettings Of(Settings changed)
+    public static TimeSettings Of(Settings changed)
     {
         if (changed.IsEmpty)
         {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -16,11 +17,7 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class SessionTransaction(SqlServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
 {
-    /// <summary>Test builds only: a commit without an answer is reported as rolled back.</summary>
-    public const string BugLostCommitIsRollback = "sql.lost-commit-is-rollback";
-
     private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longStepCall = TimeSpan.FromSeconds(5);
 
     private readonly GatewayServices _core = sql.Core;
 
@@ -30,7 +27,12 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // Null unless the running step is a large write.
     private SqlLargeWrite? _large;
 
+    // Set instead of sending a step to another node.
+    private StatementRestart? _predicted;
+
     private TimeSpan? StatementTimeout => SessionSettings.StatementTimeoutOf(state.Changed);
+
+    private RemoteSteps Remote => new(_core);
 
     private bool MayPause => request.Batch.MayPause;
 
@@ -42,17 +44,34 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run)
     {
-        var (queries, commits, isLast) = (run.Queries, run.Commit != CommitCause.None, run.Commit == CommitCause.EndOfBatch);
-        _mayStream = run.MayStream;
-        if (queries is [{ IsDefinition: true }])
+        (_mayStream, _predicted) = (run.MayStream, null);
+        var running = run.Queries switch
         {
-            return await DefineAndAuditAsync(queries);
-        }
+            [{ CopyPiece: { } piece }] => RunLargeAsync(run.Queries, new(IsOptional: false, piece.Piece, piece.HasMore)),
+            [{ Large: { } large }] => RunLargeAsync(run.Queries, large),
+            [{ IsDefinition: true }] => DefineAndAuditAsync(run.Queries),
+            _ => RunQueriesAsync(run),
+        };
+        var outcomes = await running;
+        var restart = _predicted ?? (outcomes.Results.Length < run.Queries.Length
+            ? RestartOf(run.Queries[outcomes.Results.Length], outcomes.Error)
+            : null);
+        return restart is null ? outcomes : new(outcomes.Results, null) { Restart = restart };
+    }
 
-        if (queries is [{ CopyPiece: { } piece } copy])
-        {
-            return await new LargeWriteSteps(this).CopyAsync(copy, piece);
-        }
+    // A statement that asks again for what it was given fails with its error.
+    private static StatementRestart? RestartOf(SessionQuery query, GeoError? error) => StatementRestart.Of(error) switch
+    {
+        { Large: not null } large =>
+            query is { Large: null, CopyPiece: null } && LargeWriteRules.MayApply(query.Sql, query.Part) ? large : null,
+        { Needs: var needs } restart when (needs & ~query.Part.Needs) != StatementNeeds.None => restart,
+        _ => null,
+    };
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<QueryOutcomes> RunQueriesAsync(SessionAction.Run run)
+    {
+        var (queries, commits, isLast) = (run.Queries, run.Commit != CommitCause.None, run.Commit == CommitCause.EndOfBatch);
 
         // A step of its own has the time of a change of the schema.
         if (state.Block.HasDroppedKeys && (commits || Array.Exists(queries, static query => query.MayWrite))
@@ -90,7 +109,8 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         else
         {
             var isWhole = commits && state.Block.Transaction is null;
-            var answer = await (isWhole ? RepeatWholeAsync(part, queries) : StepAsync(part, queries, commits));
+            var stepping = isWhole ? RepeatWholeAsync(part, queries) : StepAsync(part, queries, commits);
+            var answer = await stepping;
             outcomes = new(answer.Results, answer.Error) { IsPaused = HasPaused(answer, run) };
         }
 
@@ -106,19 +126,17 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
 
         state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
-        return LargeWriteSteps.IsAsked(queries, outcomes)
-            ? await new LargeWriteSteps(this).ContinueAsync(run, outcomes)
-            : outcomes;
+        return outcomes;
     }
 
-    /// <summary>Executes a large write as a step of its own, with the time of a change of the schema.</summary>
-    public async Task<QueryOutcomes> RunLargeAsync(SessionQuery query, SqlLargeWrite large)
+    // A large write is a step of its own, with the time of a change of the schema. A COPY pauses the batch until its last piece.
+    private async ValueTask<QueryOutcomes> RunLargeAsync(SessionQuery[] write, SqlLargeWrite large)
     {
         // Only a pause keeps the commit behind a result in pieces.
         (_large, _mayStream) = (large, false);
-        var outcomes = await DefineAndAuditAsync([query]);
+        var outcomes = await DefineAndAuditAsync(write);
         _large = null;
-        return outcomes;
+        return outcomes with { IsPaused = outcomes.IsPaused || (large.HasMore && outcomes is { Error: null, Results.IsEmpty: false }) };
     }
 
     /// <summary>Ends the open transaction, if there is one. If its node does not answer, it is asked again in the background.</summary>
@@ -186,12 +204,12 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
     }
 
-    private async Task<QueryOutcomes> DefineAndAuditAsync(SessionQuery[] definition)
+    private async ValueTask<QueryOutcomes> DefineAndAuditAsync(SessionQuery[] definition)
     {
         var step = await DefineInBlockAsync(definition);
-        sql.Audit(step.Changes, step.Error, scope);
+        sql.Audit(StatementRestart.Of(step.Error) is { Large: null } ? [] : step.Changes, step.Error, scope);
         state.NoteQueries(hasQueried: true, scope.RoundTrips);
-        return new(step.Results, step.Error);
+        return new(step.Results, step.Error) { IsPaused = step is { Error: null, Results: [var result] } && LargeResult.HasRest(result) };
     }
 
     // All that such a transaction has read was valid at one timestamp, so its end needs no answer from another node.
@@ -222,18 +240,26 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private async ValueTask<QueryOutcomes?> TryAloneAsync(RequestState part, SessionQuery query)
     {
         var bound = state.SystemTime is { } at ? new ReadBound.At(at) : ReadBound.Strong;
-        var alone = new PartRequest(part, new(request.Database, query.Sql, bound), query.Part, RequestName.None);
-        var done = await sql.Transactions.RunAsync(alone);
+        var alone = new PartRequest(part, new(request.Database, query.Sql, bound), query.Part, RequestName.None)
+        {
+            Granted = PartRequest.GrantedTo(query.Part, query.Sql.Connection!, isLast: true),
+        };
+        var done = await AutocommitRunner.RunAsync(sql, alone);
         if (done.IsOk)
         {
             part.AddTimestamp(done.Meta.ReadTimestamp ?? HlcTimestamp.Zero);
             return new QueryOutcomes(done.Value.Items, null);
         }
 
-        var mayBeLarge = (_mayStream || MayPause) && !query.Part.CallsAdvisoryFunctions
-            && SqlErrors.State(done.Error) == SqlStates.LimitExceeded && LargeWriteRules.AskedBy(done.Error) is null;
-        var prepared = mayBeLarge ? await TryPrepareAsync(alone) : null;
-        if (prepared is { Plan: { NeedsPresent: false, Routines: null } })
+        var mayBeLarge = (_mayStream || MayPause) && !query.UsesAdvisoryLocks
+            && SqlErrors.State(done.Error) == SqlStates.LimitExceeded && StatementRestart.LargeWriteOf(done.Error) is null;
+        PreparedPart? prepared = null;
+        if (mayBeLarge)
+        {
+            prepared = await TryPrepareAsync(alone);
+        }
+
+        if (prepared is { Plan.NeedsPresent: false } && LargeResult.CanRunTwice(prepared.Plan))
         {
             var first = await sql.Streams.BeginAsync(alone, prepared, StatementTimeout, block: null);
 
@@ -250,7 +276,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         try
         {
-            return await sql.Preparer.PrepareAsync(alone);
+            return await StatementRunner.BindAsync(sql, alone);
         }
         catch (Exception failure) when (failure is SqlException or StoreFailedException)
         {
@@ -273,7 +299,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         var answer = await StepAsync(part, queries, commits: true);
         if (answer.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver
-            || (HasClaim(queries) && (LockErrors.IsDeadlock(error) || queries[0].Part.CallsAdvisoryFunctions)))
+            || (HasClaim(queries) && (LockErrors.IsDeadlock(error) || queries[0].UsesAdvisoryLocks)))
         {
             return answer;
         }
@@ -284,12 +310,12 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     }
 
     private ValueTask<SqlStepAnswer> RepeatWholeAsync(RequestState part, SessionQuery[] queries) =>
-        sql.Transactions.RepeatAsync(part, this, (self, round) => self.TryWholeAsync(part, queries, round));
+        TransactionRetries.RunAsync(_core, part, this, (self, round) => self.TryWholeAsync(part, queries, round));
 
     // Null unless this node can answer the queries of a block that another node has.
     private async ValueTask<QueryOutcomes?> TryReadGlobalAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
-        if (!commits && queries is [{ Part.CallsAdvisoryFunctions: false }, ..]
+        if (!commits && queries is [{ UsesAdvisoryLocks: false }, ..]
             && state.Block is { Remote: { } remote, Transaction: { } handle }
             && await new GlobalReads(sql, part).TryAnswerAsync(StepOf(handle, queries, SqlStepEnd.None), PartsOf(queries), remote)
                 is var (results, reads))
@@ -306,13 +332,27 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var writes = Writes(queries);
         var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Confirm;
-        var (answer, handle) = state.Block.Transaction is { } open
-            ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
-            : await BeginAsync(part, queries, end);
+        SqlStepAnswer answer;
+        if (state.Block.Transaction is not { } handle)
+        {
+            (answer, handle) = await BeginAsync(part, queries, end);
+        }
+        else if (handle.Node == _core.Host.Self.Id.Value || await MaySendAsync(part, queries))
+        {
+            answer = await SendAsync(part, new(handle.Node), StepOf(handle, queries, end), queries);
+        }
+        else
+        {
+            return new([], null, IsOpen: true);
+        }
+
         part.AddTimestamp(state.Block.IsOptimistic ? HlcTimestamp.Zero : HlcTimestamp.Later(answer.ReadAt, answer.CommittedAt));
         state.NoteStep(handle, answer, writes, handle.Node == _core.Host.Self.Id.Value ? null : _core.Host.Time.GetTimestamp());
         return answer;
     }
+
+    private async ValueTask<bool> MaySendAsync(RequestState part, SessionQuery[] queries) =>
+        (_predicted = await PredictedNeeds.FindAsync(sql, part, request.Database, queries, state.Session.MayHaveDraft)) is null;
 
     private bool Writes(SessionQuery[] queries) => state.Block.HasWritten || Array.Exists(queries, static query => query.MayWrite);
 
@@ -321,7 +361,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         var step = StepOf(handle, queries, end);
-        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall);
+        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall) { IsOfLocalSession = true };
         if (end == SqlStepEnd.None && !first.Request.Step.MayOutlastCall && !Array.Exists(queries, static one => one.Part.Truncates)
             && !HasClaim(queries) && state.TryBeginOptimistic())
         {
@@ -338,24 +378,29 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             home = elsewhere.Home;
         }
 
+        if (!await MaySendAsync(part, queries))
+        {
+            return (new([], null, IsOpen: false), handle);
+        }
+
         var there = new SqlBlockHandle(home.Node.Value, _core.RandomId());
         _core.Advisory.NoteRunsOn(queries[0].Sql.Connection?.Advisory, home.Node);
-        var sent = await AskAsync(part, home.Node, StepOf(there, queries, end));
+        var sent = await Remote.AskAsync(part, home.Node, StepOf(there, queries, end));
         if (sent.Value is { IsRunning: true })
         {
-            return (await SendToOtherAsync(part, home.Node, Prolong(part, StepOf(there, queries, end))), there);
+            return (await Remote.SendAsync(part, home.Node, RemoteSteps.Prolong(part, StepOf(there, queries, end))), there);
         }
 
         if (sent.IsOk || part.IsOver || sent.Error.Kind == GeoErrorKind.OutcomeUnknown)
         {
-            return (AnswerOf(part, home.Node, sent), there);
+            return (Remote.AnswerOf(part, home.Node, sent), there);
         }
 
         // The other node may still execute the step, but it cannot commit it. It ends the transaction with this message.
         _core.Router.Forget(home.Range, home.Node);
         sql.Discards.TryRepeat(home.Node, StepOf(there, [], SqlStepEnd.Discard));
         handle = handle with { Id = _core.RandomId() };
-        return (await sql.Blocks.StepAsync(part, new(StepOf(handle, queries, end), PartsOf(queries), MayLeave: false)), handle);
+        return (await sql.Blocks.StepAsync(part, LocalStepOf(StepOf(handle, queries, end), queries)), handle);
     }
 
     private bool LocksTables(SessionQuery query) =>
@@ -365,14 +410,10 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // A repetition keeps the advisory locks of the session, so it would meet a deadlock again. And stale rows would defeat the locks.
     private static bool HasClaim(SessionQuery[] queries) => queries is [{ Sql.Connection.Advisory: not null }, ..];
 
-    // The other node ends the step if it makes no progress. Returns the request that asks for its answer again.
-    private static StepSqlBlock Prolong(RequestState part, StepSqlBlock step)
-    {
-        part.Prolong();
-        return step with { Step = step.Step with { MayOutlastCall = true } };
-    }
-
     private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
+
+    private static BlockStep LocalStepOf(StepSqlBlock step, SessionQuery[] queries) =>
+        new(step, PartsOf(queries), MayLeave: false) { IsOfLocalSession = true };
 
     private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
         request.Database,
@@ -397,54 +438,6 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         });
 
     private ValueTask<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
-        node == _core.Host.Self.Id ? sql.Blocks.StepAsync(part, new(step, PartsOf(queries), MayLeave: false))
-        : SendToOtherAsync(part, node, step);
-
-    private async ValueTask<SqlStepAnswer> SendToOtherAsync(RequestState part, NodeId node, StepSqlBlock step)
-    {
-        while (true)
-        {
-            var call = step.Step.MayOutlastCall ? part.Fork(s_longStepCall) : part;
-            var sent = await AskAsync(call, node, step);
-            part.Join(call == part ? [] : [call]);
-
-            if (sent.Value is { IsRunning: true } && step.Step.MayRunLong)
-            {
-                step = Prolong(part, step);
-            }
-
-            // The step continues there, also if only its answer is late.
-            var isRunning = sent.Value?.IsRunning ?? (call != part && call.IsOver && _core.Host.IsLive(node));
-            if (!isRunning || part.IsOver)
-            {
-                return isRunning ? new([], SqlErrors.OutOfTime, IsOpen: true) : AnswerOf(part, node, sent);
-            }
-        }
-    }
-
-    private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)
-    {
-        if (!_core.Host.IsLive(node))
-        {
-            return Task.FromResult(step.Unanswered("the step was not sent", isSent: false));
-        }
-
-        var sent = new StepSqlBlockWithReads(
-            step.Database, step.Statements, step.Step, step.Step.GlobalReads, step.Step.MayStream, step.Step.MayPause,
-            step.Step.MayOutlastCall, step.Step.Large, step.Step.MayRunLong);
-        var timeout = _core.Forwarder.TimeoutFor(part, node);
-        return timeout <= TimeSpan.Zero || part.IsOver
-            ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))
-            : PeerStore.AskAsync(_core, part, node, peer =>
-                sent.CallAsync(peer, part.Options with { Timeout = timeout, Origin = part.Origin }, part.Cancellation));
-    }
-
-    // Without an answer the transaction may still be open, so its handle is kept.
-    private SqlStepAnswer AnswerOf(RequestState part, NodeId node, GeoResult<SqlStepAnswer> sent) => sent.Value ?? new(
-        [],
-        sent.Error!.Kind == GeoErrorKind.OutcomeUnknown && !PlantedBug.Is(BugLostCommitIsRollback) ? BlockErrors.CommitUnknown
-        : part.IsOver || sent.Error.Kind == GeoErrorKind.DeadlineExceeded ? SqlErrors.OutOfTime
-        : NodeMemory.IsRefusal(sent.Error) ? sent.Error
-        : BlockErrors.Lost($"its node {_core.View.NameOf(node)} cannot be reached"),
-        IsOpen: true);
+        node == _core.Host.Self.Id ? sql.Blocks.StepAsync(part, LocalStepOf(step, queries))
+        : Remote.SendAsync(part, node, step);
 }

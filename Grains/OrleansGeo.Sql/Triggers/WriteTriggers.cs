@@ -100,6 +100,7 @@ internal sealed class WriteTriggers : ITriggerRun
                 Thread = new(_sql.Core.Host, isLight: false),
                 Stack = queue.Stack,
                 AllowsOwnTables = true,
+                EnforcesKeys = true,
             };
             queue.Context.IsInAction = change is { IsOfAction: true };
             return calls.Obstacle() ?? await calls.Thread.RunAsync<QueryCalls, GeoError?>(calls, async site =>
@@ -121,7 +122,8 @@ internal sealed class WriteTriggers : ITriggerRun
     private async Task<(PartRun, SqlTransaction, TriggerQueue)> PrepareAsync(MemoryShare memory)
     {
         var run = new PartRun(_sql, _request, await _sql.Preparer.PrepareAsync(_request), memory);
-        var stack = new CallStack(run.Prepared.Context) { View = run.Scope.View, MayWrite = true, MayDefine = false };
+        var session = new SessionContext(_request, run.Prepared, holder: null);
+        var stack = new CallStack(run.Prepared.Context, session) { View = run.Scope.View, MayWrite = true, MayDefine = false };
         return (run, new(run, _state), new(stack, run.Prepared.Context));
     }
 }

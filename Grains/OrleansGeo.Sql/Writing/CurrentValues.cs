@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Plans;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Answers currval and lastval from the values that the session had before the statement. Pure.</summary>
@@ -9,20 +11,29 @@ internal static class CurrentValues
 
     /// <summary>Returns the value of the sequence of a column; for no table, that of the last nextval.</summary>
     /// <exception cref="SqlException">There is none, or it is not known.</exception>
-    public static long Find(SqlConnection? connection, SystemView view, string database, TableInfo? table, int column)
+    /// <exception cref="StoreFailedException">The statement must restart with the values of its session.</exception>
+    public static long Find(PartRequest request, SystemView view, TableInfo? table, int column)
     {
-        if (connection?.CurrentValues is not { } known)
+        var ofSession = request.Whole.Sql.Connection?.CurrentValues;
+        var known = ofSession ?? request.Part.Inner?.Caller.Site.Stack.Session.Taken ?? SqlSequenceValues.None;
+        var found = In(known, table, column);
+        if (found is not null && (table is not null || Exists(ObjectGraph.Of(view, request.Whole.Database), found)))
         {
-            throw SqlException.Unsupported("currval or lastval, other than on the SQL port of a node,");
+            return found.Value;
         }
 
-        var found = In(known, table, column);
-        return found is null && known.IsIncomplete
-                ? throw SqlException.Unsupported("currval or lastval after a failed statement, or after very many other sequences,")
-            : found is not null && (table is not null || Exists(ObjectGraph.Of(view, database), found)) ? found.Value
-            : throw new SqlException(
-                SqlStates.WrongObjectState,
-                $"{(table is null ? "lastval" : "currval of this sequence")} is not yet defined in this session");
+        if (ofSession is null)
+        {
+            throw StatementRestart.For(StatementNeeds.CurrentValues, "currval and lastval need a connection to the SQL port of a node");
+        }
+
+        if (found is null && known.IsIncomplete)
+        {
+            throw SqlException.Unsupported("currval or lastval after a failed statement, or after very many other sequences,");
+        }
+
+        var subject = table is null ? "lastval" : "currval of this sequence";
+        throw new SqlException(SqlStates.WrongObjectState, $"{subject} is not yet defined in this session");
     }
 
     /// <summary>Returns the same from some values; null if they lack it.</summary>

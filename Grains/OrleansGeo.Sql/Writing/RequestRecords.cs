@@ -31,9 +31,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     public static GeoError BlockMark { get; } =
         RequestState.UnknownOutcome with { Facts = ImmutableSortedDictionary<string, string>.Empty.Add(BlockFact, "true") };
 
-    /// <summary>Returns null instead of <see cref="BlockMark"/>.</summary>
-    public static GeoResult<SqlResults>? WithoutMark(GeoResult<SqlResults>? found) =>
-        found?.Error?.Facts?.ContainsKey(BlockFact) == true ? null : found;
+    public static bool IsBlockMark(GeoResult<SqlResults> found) => found.Error?.Facts?.ContainsKey(BlockFact) == true;
 
     public static Key AnchorOf(PartRequest request, TableInfo table)
     {
@@ -63,7 +61,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             outcome = outcome with { Error = failed with { Facts = facts.RemoveRange(omitted.Select(static one => one.Key)) } };
         }
 
-        var hasValues = outcome.Results?.Items.Any(static result => result.Sequences is not null) == true;
+        var hasValues = outcome.Results?.Items.Any(static result => result is not { Sequences: null, Settings.IsEmpty: true }) == true;
         var fields = hasValues ? (byte)ClusterVersions.Minimum : SinceAttribute.First;
         return resultBytes <= (mayShowRows ? ResultBytesMax : 0)
             && s_format.Encode(outcome, fields) is { Length: <= RequestName.AnswerBytesMax } bytes
@@ -115,7 +113,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             return null;
         }
 
-        return WithoutMark(await FindAsync(request, table));
+        return await FindAsync(request, table);
     }
 
     /// <summary>Returns the answer to a request that was executed before; null if it was not.</summary>

@@ -79,7 +79,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column)
     {
         var (view, info) = (await OnGatewayAsync(() => Task.FromResult(run.Scope.View)), table is null ? null : StoreCatalog.InfoOf(table));
-        var value = CurrentValues.Find(run.Request.Whole.Sql.Connection, view, run.Request.Whole.Database, info, column);
+        var value = CurrentValues.Find(run.Request, view, info, column);
         (_shown ??= []).Add((info, column, value));
         return value;
     }
@@ -87,7 +87,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     /// <summary>Fails if a function has changed a value that the statement has read. They may run in another order in PostgreSQL.</summary>
     public void RequireSameCurrentValues()
     {
-        if (_shown is not null && statements.Stack?.Taken is { } taken
+        if (_shown is not null && statements.Stack?.Session.Taken is { } taken
             && _shown.Any(one => CurrentValues.In(taken, one.Table, one.Column) is { } now && now.Value != one.Value))
         {
             throw SqlException.Unsupported("currval or lastval in a statement whose functions change its value");
@@ -170,7 +170,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             var taken = new SqlSequenceValue(info.Identity, info.ColumnIds[column], known, isNext);
             if (statements.Stack is { } stack)
             {
-                stack.Note(taken);
+                stack.Session.NoteTaken(taken);
             }
             else
             {

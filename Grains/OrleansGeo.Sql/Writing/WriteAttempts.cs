@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -14,7 +15,7 @@ namespace OrleansGeo.Sql;
 /// only if no other attempt was first.
 /// </para>
 /// </summary>
-internal sealed class WriteAttempts(PartRun run, RequestRecords records)
+internal sealed class WriteAttempts(PartRun run)
 {
     /// <summary>Test builds only: the error of a named request is reported without asking for its record.</summary>
     public const string BugFailsUnrecorded = "sql.fails-unrecorded";
@@ -29,8 +30,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         // A repetition would not release the advisory locks of its session, which may be in the cycle.
         IsRepeatable = run.Request.Advisory is null,
         IsOneRequest = true,
-        Timeout = run.Request.Whole.Sql.Connection is { } connection
-            ? SessionSettings.DurationOf(connection.Settings, SessionSettings.LockTimeout) : null,
+        Timeout = SessionSettings.DurationOf(run.Request.Settings, SessionSettings.LockTimeout),
     };
 
     // Statements that write nothing have nothing to record.
@@ -45,7 +45,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     /// <summary>If set, a statement that is not serializable ignores newer versions once it has also lost with locks.</summary>
     public SnapshotTimestamps? Snapshots { get; init; }
 
-    private ImmutableSortedDictionary<string, string> Settings => run.Request.Whole.Sql.Connection?.Settings ?? SqlSession.NoSettings;
+    private ImmutableSortedDictionary<string, string> Settings => run.Request.Settings;
 
     // A single statement that runs again after a conflict has snapshot isolation already at READ COMMITTED.
     private bool ForgetsQueries => SessionSettings.IsReadCommitted(Settings) || SessionSettings.IsSnapshotIsolation(Settings);
@@ -55,13 +55,10 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
-    public async Task<GeoResult<SqlResults>> RunAsync(TransactionRunner runner)
+    public async Task<GeoResult<SqlResults>> RunAsync()
     {
-        // A setval takes effect before the commit finds a record.
         var plan = run.Prepared.Plan;
-        if (_name.IsSome && await (plan.SetsSequences || plan.Routines?.Effects.HasFlag(CodeEffects.SetsSequences) == true
-                ? records.FindAsync(run.Request, plan.FirstWritten!)
-                : records.FindEarlierAsync(run.Request, plan.FirstWritten!)) is { } known)
+        if (_name.IsSome && await FindRecordAsync(plan) is { } known)
         {
             return known;
         }
@@ -70,12 +67,12 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         run.Request.Advisory?.Holder = _holder;
         try
         {
-            return await runner.RepeatAsync(run.Scope, this, static (self, round) => self.TryAsync(round));
+            return await TransactionRetries.RunAsync(run.Core, run.Scope, this, static (self, round) => self.TryAsync(round));
         }
         catch (StoreFailedException failure) when (failure.Error.Kind == GeoErrorKind.StorageFull && _name.IsSome)
         {
             // A sequence has refused before the commit could find the record.
-            return await records.FindAsync(run.Request, plan.FirstWritten!) ?? run.Scope.Fail<SqlResults>(failure.Error);
+            return await run.Sql.Records.FindAsync(run.Request, plan.FirstWritten!) ?? run.Scope.Fail<SqlResults>(failure.Error);
         }
         finally
         {
@@ -85,13 +82,19 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     }
 
     /// <summary>Records <see cref="RequestRecords.BlockMark"/> unless another attempt was first. Returns what the record holds.</summary>
-    public async Task<GeoResult<SqlResults>> MarkAsBlockAsync(TransactionRunner runner) =>
-        await records.FindEarlierAsync(run.Request, run.Prepared.Plan.FirstWritten!)
-        ?? await runner.RepeatAsync(run.Scope, this, static (self, _) => self.TryMarkAsync());
+    public async Task<GeoResult<SqlResults>> MarkAsBlockAsync() =>
+        await run.Sql.Records.FindEarlierAsync(run.Request, run.Prepared.Plan.FirstWritten!)
+        ?? await TransactionRetries.RunAsync(run.Core, run.Scope, this, static (self, _) => self.TryMarkAsync());
 
-    private async ValueTask<GeoResult<SqlResults>?> TryMarkAsync() => run.Scope.IsOver
-        ? run.Scope.Fail<SqlResults>(SqlErrors.OutOfTime)
-        : await CommitAsync(new(run, mayAssume: false), new(null, RequestRecords.BlockMark, []), resultBytes: 0);
+    // A setval takes effect before the commit finds a record.
+    private Task<GeoResult<SqlResults>?> FindRecordAsync(PartPlan plan) =>
+        plan.SetsSequences || plan.Routines?.Effects.HasFlag(CodeEffects.SetsSequences) == true
+            ? run.Sql.Records.FindAsync(run.Request, plan.FirstWritten!)
+            : run.Sql.Records.FindEarlierAsync(run.Request, plan.FirstWritten!);
+
+    private ValueTask<GeoResult<SqlResults>?> TryMarkAsync() => run.Scope.IsOver
+        ? new(run.Scope.Fail<SqlResults>(SqlErrors.OutOfTime))
+        : new(CommitAsync(new(run, mayAssume: false), new(null, RequestRecords.BlockMark, []), resultBytes: 0));
 
     private async ValueTask<GeoResult<SqlResults>?> TryAsync(int round)
     {
@@ -176,7 +179,12 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
             // An open transaction may be about to delete the child. Only an attempt with locks waits for it.
             _needsLocks = !takesLocks && SqlErrors.State(error) == SqlStates.ForeignKeyViolation && ParentLocks.AreTaken
                 && run.Prepared.Plan.Queries.Any(static query => query.Command != "INSERT");
-            return _needsLocks ? null : await FailAsync(transaction, error);
+            if (_needsLocks)
+            {
+                return null;
+            }
+
+            return await FailAsync(transaction, error);
         }
 
         return run.Request.Part.IsRolledBack ? transaction.Ok(results)
@@ -202,12 +210,33 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         return _name.IsSome ? await RecordAsync(deadlock) : run.Scope.Fail<SqlResults>(deadlock);
     }
 
-    // After a wrong assumption, the true error is an earlier one.
-    private async Task<GeoResult<SqlResults>?> FailAsync(SqlTransaction failed, GeoError error) =>
-        failed.HasAssumed && error.Kind != GeoErrorKind.TooLarge ? null
-        : await HasValidationEndedAsync() ? run.Scope.Fail<SqlResults>(GatewayServices.Outdated)
-        : !_name.IsSome || PlantedBug.Is(BugFailsUnrecorded) ? run.Scope.Fail<SqlResults>(error)
-        : await RecordAsync(error);
+    private async Task<GeoResult<SqlResults>?> FailAsync(SqlTransaction failed, GeoError error)
+    {
+        // After a wrong assumption, the true error is an earlier one.
+        if (failed.HasAssumed && error.Kind != GeoErrorKind.TooLarge)
+        {
+            return null;
+        }
+
+        if (await HasValidationEndedAsync())
+        {
+            return run.Scope.Fail<SqlResults>(GatewayServices.Outdated);
+        }
+
+        // A request of REST has no session that would open a transaction for DDL. Its record sends all its attempts to a block.
+        var needsBlock = run.Request.Whole.Sql.Connection is null && StatementRestart.Of(error) is { Needs: StatementNeeds.ChangesSchema };
+        if (!_name.IsSome || PlantedBug.Is(BugFailsUnrecorded))
+        {
+            return run.Scope.Fail<SqlResults>(needsBlock ? RequestRecords.BlockMark : error);
+        }
+
+        if (needsBlock)
+        {
+            return await TryMarkAsync();
+        }
+
+        return await RecordAsync(error);
+    }
 
     private Task<GeoResult<SqlResults>?> RecordAsync(GeoError error) =>
         CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error), []), resultBytes: 0);

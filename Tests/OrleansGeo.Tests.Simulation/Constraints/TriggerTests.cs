@@ -247,7 +247,6 @@ public sealed class TriggerTests
             ("INSERT INTO log VALUES (1) RETURNING 7", "7"),
             ("SELECT count(*) FROM pg_database WHERE datname = 'other'", "0"),
             ("SELECT count(pg_stat_statements_reset())", "42501"),
-            ("TRUNCATE log", "0A000"),
         ];
         foreach (var (code, result) in cases)
         {
@@ -257,6 +256,8 @@ public sealed class TriggerTests
         }
 
         Assert.Equal("42501", Send(RightLevel.Read, "SELECT 1").State());
+        Assert.Equal("42501", Send(RightLevel.Write, "TRUNCATE log").State());
+        Assert.Equal("0A000", Describe(_story.Send(Items, Write(WriteKind.Put, 1, ("code", "TRUNCATE log"))).Error));
 
         GeoResult<SqlResults> Send(RightLevel level, string code) => Host.Ask(1, store => store.ExecuteSqlAsync(
             SqlHost.Database, new($"UPSERT INTO items VALUES (2, $${code}$$) RETURNING n", []) { Rights = new(level, null) },
@@ -285,20 +286,6 @@ public sealed class TriggerTests
 
         Assert.Equal($"{4 * Rows}; 0", Host.Query(1, "SELECT count(*) FROM log; SELECT count(*) FROM parts").Text());
         Assert.All(Host.Cluster.Cluster.Nodes.Values, static node => Assert.InRange(node.Scheduler!.LongestTurn.TotalMilliseconds, 0, 10));
-    }
-
-    [Fact]
-    public void Only_writes_of_views_and_of_tables_with_triggers_are_outlined()
-    {
-        Create();
-        Host.Expect("ok CREATE VIEW shown AS TABLE items");
-        Assert.Equal((false, true, true), (MayConcern("log"), MayConcern("items"), MayConcern("shown")));
-
-        Host.Expect("ok DROP VIEW shown; ALTER TABLE items RENAME TO things");
-        Assert.Equal((false, true, false), (MayConcern("items"), MayConcern("things"), MayConcern("shown")));
-
-        bool MayConcern(string table) => TriggerNeeds.MayConcern(
-            Script.ParsePart($"DELETE FROM {table}")[0], (SqlHost.Database, Host.NodeOf(new(1)).System.TriggeredNames));
     }
 
     /// <summary>Returns the statements for a table that counts the edits of its rows, refuses negative numbers, and keeps a log.</summary>

@@ -253,7 +253,7 @@ public sealed class OptimisticTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(BlockStatement.BugReportsStaleErrors, "an outdated row has caused an error")]
+    [ShowsPlantedBug(OpenTransactionRunner.BugReportsStaleErrors, "an outdated row has caused an error")]
     public void A_constraint_fails_only_on_the_newest_rows()
     {
         Must("CREATE TABLE parts (id int PRIMARY KEY, item bigint REFERENCES items)");

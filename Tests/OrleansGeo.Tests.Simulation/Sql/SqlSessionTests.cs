@@ -121,7 +121,7 @@ public sealed class SqlSessionTests
     }
 
     [Fact]
-    [ShowsPlantedBug(SessionTransaction.BugLostCommitIsRollback, "a commit without an answer was reported as")]
+    [ShowsPlantedBug(RemoteSteps.BugLostCommitIsRollback, "a commit without an answer was reported as")]
     public void A_lost_node_gives_a_rollback_before_the_commit_and_an_unknown_outcome_in_it()
     {
         var other = new SqlClientSession(_host, Europe);

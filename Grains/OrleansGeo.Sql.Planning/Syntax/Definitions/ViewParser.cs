@@ -59,7 +59,6 @@ internal static class ViewParser
         return new(name, replaces, columns, query, start, options.FirstOrDefault());
     }
 
-    // The text of a statement decides where and how it runs. So a view must not hide the calls and clauses that matter for that.
     private static string TakeQuery(TokenCursor tokens)
     {
         var (start, targets) = (tokens.Offset, tokens.Targets.Count);
@@ -68,9 +67,6 @@ internal static class ViewParser
             _ when tokens.Targets.Count > targets => "SELECT … INTO",
             { Writes.IsEmpty: false } => "a statement that writes",
             { AsOfSystemTime: not null } => "AS OF SYSTEM TIME",
-            { CallsStatisticsFunctions: true } => "a function of sizes or statistics",
-            { SettingsUse: not SettingsUse.None } or { ExportsSnapshot: true } or { AdvisoryUse: not AdvisoryUse.None } =>
-                "a function that changes the session",
             _ => null,
         };
         return obstacle is null ? $"{tokens.TextFrom(start)}" : throw SqlException.Unsupported($"{obstacle} in a view", start);

@@ -31,8 +31,8 @@ internal readonly record struct RoutineName(string? Schema, string Name)
 }
 
 /// <summary>
-/// The work that the words of some code suggest. It decides where and how a call runs before any statement in it is bound. It may name too
-/// much. A statement that needs more than it names is refused when it is reached.
+/// The work that the words of some code suggest. It predicts where a call should run and what it needs, before any statement in it is
+/// bound. It may name too much. If the code needs more from its session, the calling statement restarts with that.
 /// </summary>
 /// <param name="Effects">The work of the code itself, without that of its calls.</param>
 /// <param name="Tables">The names that may be those of tables, the written ones first.</param>

@@ -229,14 +229,17 @@ public sealed class CallTests
 
     [Fact]
     [Long]
-    public void An_advisory_lock_that_its_session_would_not_keep_is_refused()
+    public void An_advisory_lock_that_only_the_execution_shows_lasts_until_the_commit()
     {
         var story = Start();
         Ok(story.Host.Define("CREATE FUNCTION run(code text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE code; END'"));
         var connection = Connect(story, 1);
         story.Send(connection, "SELECT pg_advisory_lock(1); BEGIN");
 
-        Assert.Equal("0A000", story.Send(connection, "SELECT run('SELECT pg_advisory_xact_lock(2)')"));
+        Assert.Equal("", story.Send(connection, "SELECT run('SELECT pg_advisory_xact_lock(2)')"));
+        Assert.Equal("f", story.Send(Connect(story, 4), "SELECT pg_try_advisory_lock(2)"));
+        story.Send(connection, "COMMIT");
+        Assert.Equal("t", story.Send(Connect(story, 4), "SELECT pg_try_advisory_lock(2)"));
     }
 
     [Theory]
@@ -308,7 +311,7 @@ public sealed class CallTests
         0A000 UPDATE items SET u = bump(id) + 10
         ok DO $$BEGIN SET client_min_messages = WARNING; DROP TABLE IF EXISTS missing; SET client_min_messages = NOTICE; END$$
         0A000 DO $$BEGIN COMMIT; END$$
-        0A000 DO $$BEGIN SET LOCAL lock_timeout = 1; EXCEPTION WHEN others THEN NULL; END$$
+        0A000 DO $$BEGIN RESET lock_timeout; EXCEPTION WHEN others THEN NULL; END$$
         0A000 CREATE FUNCTION f() RETURNS int SET timezone = 'UTC' RETURN 1
         0A000 CREATE TABLE t (n int DEFAULT deep(1))
         """);

@@ -40,10 +40,8 @@ COMMIT;
 > current_setting: text
 > "$user", public
 > COMMIT
--- refused: 0A000
 DO $$ BEGIN PERFORM set_config('app.a', 'b', true); PERFORM 1; END $$;
 > DO
--- refused: 0A000
 DO $$ BEGIN PERFORM set_config('app.a', 'b', true) WHERE true; END $$;
 > DO
 -- refused: 0A000

@@ -75,7 +75,6 @@ SHOW client_min_messages;
 > SHOW
 DO $$BEGIN SET client_min_messages = loud; END$$;
 > ERROR 22023
--- refused: 0A000
 DO $$BEGIN SET client_min_messages = error; RAISE 'undone'; EXCEPTION WHEN others THEN NULL; END$$;
 > DO
 

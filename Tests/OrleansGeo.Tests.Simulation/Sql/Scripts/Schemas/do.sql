@@ -108,7 +108,6 @@ DO $$ BEGIN WHILE false LOOP END LOOP; END $$;
 > DO
 DO $$ BEGIN PERFORM 1; IF NOT FOUND THEN NULL; END IF; END $$;
 > DO
--- refused: 0A000
 DO $$ BEGIN SET LOCAL lock_timeout = 1; END $$;
 > DO
 DO $$ BEGIN DO 'BEGIN END'; END $$;

@@ -1,0 +1,55 @@
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>What a statement needs from its session, besides the settings that every statement gets. Nodes exchange the numbers.</summary>
+[Flags]
+internal enum StatementNeeds
+{
+    None = 0,
+
+    /// <summary>The values for currval and lastval.</summary>
+    CurrentValues = 1,
+
+    /// <summary>It calls set_config, so the session must apply the change before it sends the next statement.</summary>
+    ChangesSettings = 2,
+
+    /// <summary>The advisory locks that the session holds.</summary>
+    ReleasesLocks = 4,
+
+    /// <summary>The right to add advisory locks to the session.</summary>
+    TakesLocks = 8,
+
+    AdvisoryLocks = ReleasesLocks | TakesLocks,
+
+    /// <summary>An open transaction, and the time that DDL may take.</summary>
+    ChangesSchema = 16,
+
+    /// <summary>A schema for temporary tables.</summary>
+    TemporarySchema = 32,
+
+    /// <summary>The timestamp for pg_export_snapshot. The transaction provides it.</summary>
+    ExportedSnapshot = 64,
+}
+
+/// <summary>Finds the <see cref="StatementNeeds"/> of a bound statement, including those of its views and inlined functions.</summary>
+internal static class PlanNeeds
+{
+    public static StatementNeeds Of(IEnumerable<PlanNode> nodes) =>
+        nodes.SelectMany(static node => node.Expressions()).Aggregate(StatementNeeds.None, static (all, one) => all | OfTree(one));
+
+    private static StatementNeeds OfTree(Expression tree)
+    {
+        var needs = OfNode(tree);
+        foreach (var child in tree.Children)
+            needs |= OfTree(child);
+        return needs;
+    }
+
+    private static StatementNeeds OfNode(Expression node) => node switch
+    {
+        GatewayCall { Function: AdvisoryFunction locking } => locking.Unlocks ? StatementNeeds.ReleasesLocks : StatementNeeds.TakesLocks,
+        GatewayCall { Function.Name: GatewayFunction.SetConfig } => StatementNeeds.ChangesSettings,
+        SequenceCall { Field: SequenceField.Currval or SequenceField.Lastval } => StatementNeeds.CurrentValues,
+        Call { Function.Name: SessionFunctions.ExportSnapshot } => StatementNeeds.ExportedSnapshot,
+        _ => StatementNeeds.None,
+    };
+}

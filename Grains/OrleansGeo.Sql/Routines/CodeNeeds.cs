@@ -1,0 +1,75 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Predicts the needs of code from its outline, because its statements are bound only when they are reached. A need that is missed costs
+/// a restart of the calling statement, and the sequence values that the statement has taken until then. Pure.
+/// </summary>
+internal static class CodeNeeds
+{
+    // Triggers often have the words of DDL in their strings. A wrong prediction of DDL would keep each write from moving to its rows.
+    private const CodeEffects OfTriggers = CodeEffects.UsesAdvisoryLocks | CodeEffects.ReadsCurrentValues;
+
+    /// <summary>Returns the needs of the code of a query or write.</summary>
+    /// <param name="called">The routines that it calls itself.</param>
+    /// <param name="reached">These with the functions of its triggers; null if there are none.</param>
+    /// <param name="catalog">The catalog.</param>
+    public static StatementNeeds Of(IEnumerable<SqlRoutine> called, CalledRoutines? reached, StoreCatalog catalog) =>
+        reached is null ? StatementNeeds.None
+            : NeedsOf((CalledRoutines.Of(called, catalog)?.Effects ?? CodeEffects.None) | (reached.Effects & OfTriggers)
+                | EffectsOfTriggers(WrittenBy(reached), catalog.View));
+
+    /// <summary>Returns the needs of a DO.</summary>
+    public static StatementNeeds Of(DoStatement code, StoreCatalog catalog)
+    {
+        var outline = code.Outline;
+        var called = CalledRoutines.Of(outline.Calls.SelectMany(name => RoutineBinder.Find(name, catalog, catalog.Path)), catalog);
+        var written = (outline.Effects.HasFlag(CodeEffects.Writes) ? outline.Tables : [])
+            .Select(name => CalledRoutines.Find(name, catalog.Path, catalog)).OfType<TableInfo>()
+            .SelectMany(found => StoredViews.TablesOf(found, catalog).Append(found));
+        var effects = outline.Effects | (called?.Effects ?? CodeEffects.None)
+            | EffectsOfTriggers(written.Concat(WrittenBy(called)), catalog.View);
+
+        // A DO always has an open transaction.
+        return NeedsOf(effects) & ~StatementNeeds.ChangesSchema;
+    }
+
+    private static StatementNeeds NeedsOf(CodeEffects effects)
+    {
+        return If(CodeEffects.ReadsCurrentValues, StatementNeeds.CurrentValues)
+            | If(CodeEffects.UsesAdvisoryLocks, StatementNeeds.TakesLocks)
+            | If(CodeEffects.ChangesSchema, StatementNeeds.ChangesSchema)
+            | If(CodeEffects.ChangesSchema | CodeEffects.CreatesTemporaryTables, StatementNeeds.TemporarySchema);
+
+        StatementNeeds If(CodeEffects all, StatementNeeds needs) => effects.HasFlag(all) ? needs : StatementNeeds.None;
+    }
+
+    // Follows the triggers of some tables to those that they may fire.
+    private static CodeEffects EffectsOfTriggers(IEnumerable<TableInfo> written, SystemView view)
+    {
+        var (tables, seen, effects) = (new Queue<TableInfo>(written), new HashSet<long>(), CodeEffects.None);
+        while (tables.TryDequeue(out var table))
+        {
+            if (!table.Spec.Triggers.IsEmpty && seen.Add(table.Id) && RoutinesOf(table, view) is { } called)
+            {
+                effects |= called.Effects & OfTriggers;
+                WrittenBy(called).ToList().ForEach(tables.Enqueue);
+            }
+        }
+
+        return effects;
+    }
+
+    private static ImmutableArray<TableInfo> WrittenBy(CalledRoutines? called) => called is { Writes: true } ? called.Tables : [];
+
+    private static CalledRoutines? RoutinesOf(TableInfo table, SystemView view)
+    {
+        var objects = ObjectGraph.Of(view, table.Database);
+        var functions = table.Spec.Triggers.Select(one => StoredTriggers.FindFunction(table, one, objects)).OfType<SqlRoutine>();
+        return CalledRoutines.Of(functions, StoreCatalog.OfNames(view, table.Database, connection: null));
+    }
+}

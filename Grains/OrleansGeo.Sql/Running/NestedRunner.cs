@@ -1,0 +1,40 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>Runs a statement of a function or trigger whose calling statement has no open transaction.</summary>
+/// <param name="sql">The parts of SQL.</param>
+/// <param name="reads">The reads of the calling statement.</param>
+/// <param name="mayMove">True if the transaction has used no rows yet, and may move to another region.</param>
+internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayMove) : StatementRunner<SqlResult>(sql)
+{
+    /// <inheritdoc cref="StatementRunner{TResult}.AttemptAsync"/>
+    public ValueTask<SqlResult> RunAsync(PartRequest request) => AttemptAsync(request);
+
+    protected override void Accept(PartRequest request, PreparedPart prepared)
+    {
+        if (reads is not SqlTransaction && !prepared.Plan.Tables.IsEmpty)
+        {
+            throw SqlException.Unsupported("this use of a table by a function");
+        }
+    }
+
+    protected override bool MayMove(PartRequest request, PreparedPart prepared) => mayMove;
+
+    protected override async ValueTask<Admission> AdmitAsync(PartRequest request, PreparedPart prepared)
+    {
+        foreach (var table in prepared.Plan.Tables)
+        {
+            var transaction = ((SqlTransaction)reads).State;
+            request.Scope.UseTablesOf(transaction);
+            request.Scope.AddTable(table);
+            StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(request.Scope, transaction, table));
+        }
+
+        return default;
+    }
+
+    protected override async ValueTask<SqlResult> ExecuteAsync(PartRun run)
+    {
+        var own = reads is SqlTransaction caller ? new SqlTransaction(run, caller.State) { Locks = caller.Locks } : reads;
+        return (await new RequestRun(run, own).RunAsync()).Items[0];
+    }
+}

@@ -1,0 +1,208 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Syntax;
+using Settings = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The settings of a <see cref="SessionContext"/> at one moment, with the changes that have led to them.</summary>
+internal readonly record struct SessionMark(Settings Settings, ImmutableArray<SqlSettingChange> Changes);
+
+/// <summary>
+/// The session as one attempt at a client's statement sees it, on any node. The statement shares it with all its functions and triggers, so
+/// each sees the settings and sequence values of the earlier ones. The changes return with the result, and the node of the connection
+/// applies them. That may happen after the commit, so this class refuses each change that could fail there.
+/// </summary>
+internal sealed class SessionContext : IDisposable
+{
+    private readonly PartRequest _request;
+    private readonly PreparedPart _prepared;
+    private readonly LockHolder? _holder;
+    private readonly TimeSpan? _lockTimeout;
+    private readonly TimeSettings _times;
+
+    /// <summary>Begins the attempt. The expressions of the statement read their settings here until it is disposed.</summary>
+    /// <param name="request">The statement of the client.</param>
+    /// <param name="prepared">Its plan.</param>
+    /// <param name="holder">The row locks of its transaction, or null.</param>
+    public SessionContext(PartRequest request, PreparedPart prepared, LockHolder? holder)
+    {
+        (_request, _prepared, _holder, _lockTimeout, _times) = (request, prepared, holder, holder?.Timeout, prepared.Context.Times);
+        Mark = new(request.Settings, []);
+        prepared.Binding.Session = this;
+    }
+
+    public SessionMark Mark { get; private set; }
+
+    /// <summary>The settings that differ from their defaults now.</summary>
+    public Settings Settings => Mark.Settings;
+
+    /// <summary>The values that the code has taken from sequences, or null. No rollback changes them.</summary>
+    public SqlSequenceValues? Taken { get; private set; }
+
+    /// <summary>The connection with the present settings. A request of REST has one only while it has settings.</summary>
+    public SqlConnection? Connection
+    {
+        get
+        {
+            var given = _request.Whole.Sql.Connection;
+            if (ReferenceEquals(given?.Settings, Settings) || (given is null && Settings.IsEmpty))
+            {
+                return given;
+            }
+
+            var (ms, micros) = Math.DivRem(_prepared.Context.NowUnixMicroseconds, 1_000);
+            return given is null ? new(EvaluationContext.DefaultUser, Settings, ms, [], []) { NowMicros = (int)micros }
+                : given with { Settings = Settings };
+        }
+    }
+
+    /// <summary>Returns settings after the changes that a statement has returned.</summary>
+    public static Settings Apply(Settings settings, ImmutableArray<SqlSettingChange> changes) =>
+        settings.SetItems(changes.Select(static one => KeyValuePair.Create(one.Name, one.Value)));
+
+    public void NoteTaken(SqlSequenceValue value) => Taken = (Taken ?? SqlSequenceValues.None).Then(value);
+
+    public void NoteTaken(SqlSequenceValues? values) => Taken = values is null ? Taken : Taken?.Then(values) ?? values;
+
+    /// <summary>Executes SET or set_config, and returns the value in its usual form.</summary>
+    /// <exception cref="SqlException">The setting cannot be changed here, or cannot have the value.</exception>
+    public string Set(string name, string given, bool isLocal, bool isInCode)
+    {
+        CheckMayChange(name, isInCode);
+        var value = SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given)!;
+        var settings = Settings.SetItem(name, value);
+        if (settings.Count > SessionSettings.CountMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a connection can change {SessionSettings.CountMax} settings");
+        }
+
+        var kept = Mark.Changes.RemoveAll(earlier => earlier.Name == name && (earlier.IsLocal || !isLocal));
+        ReturnTo(new(settings, kept.Add(new(name, value, isLocal))));
+        return value;
+    }
+
+    /// <summary>Gives a function its own search path. Returns the argument for <see cref="EndPath"/>.</summary>
+    public SessionMark BeginPath(string path)
+    {
+        var before = Mark;
+        Mark = before with { Settings = Settings.SetItem(SearchPath.Setting, path) };
+        return before;
+    }
+
+    /// <summary>Restores the path when that function returns. As in PostgreSQL, only a SET without LOCAL outlasts it.</summary>
+    public void EndPath(SessionMark before)
+    {
+        if (Mark.Changes == before.Changes)
+        {
+            Mark = before;
+            return;
+        }
+
+        static bool IsPath(SqlSettingChange change) => change.Name == SearchPath.Setting;
+        var lasting = Mark.Changes.FirstOrDefault(one => IsPath(one) && !one.IsLocal);
+        var isNew = lasting is not null && !before.Changes.Contains(lasting, ReferenceEqualityComparer.Instance);
+        var path = isNew ? lasting!.Value : before.Settings.GetValueOrDefault(SearchPath.Setting);
+        Mark = new(
+            path is null ? Settings.Remove(SearchPath.Setting) : Settings.SetItem(SearchPath.Setting, path),
+            Mark.Changes.RemoveAll(IsPath).AddRange(isNew ? [lasting!] : before.Changes.Where(IsPath)));
+    }
+
+    /// <summary>Undoes the changes of settings since a moment.</summary>
+    public void ReturnTo(SessionMark mark)
+    {
+        var hasChanged = mark.Changes != Mark.Changes;
+        Mark = mark;
+        if (hasChanged)
+        {
+            _prepared.Context.Times = SessionTimes.Of(Settings);
+            _holder?.Timeout = Differs(_request.Settings, SessionSettings.LockTimeout)
+                ? SessionSettings.DurationOf(Settings, SessionSettings.LockTimeout)
+                : _lockTimeout;
+        }
+    }
+
+    /// <summary>
+    /// Refuses a query whose own expressions depend on a setting that it has changed. PostgreSQL computes them row by row, between the
+    /// calls, so it could have used another value.
+    /// </summary>
+    /// <param name="query">The query, which has computed all its rows.</param>
+    /// <param name="context">The context of its expressions.</param>
+    /// <param name="before">The moment at which it began.</param>
+    public void RequireIndependent(PreparedQuery query, EvaluationContext context, SessionMark before)
+    {
+        SqlSettingChange[] changed = [.. Mark.Changes.Where(one => Differs(before.Settings, one.Name))];
+        var used = changed is [] ? default : query.Settings;
+        foreach (var (name, _, _) in changed)
+        {
+            var isTime = name is SessionTimes.Zone or SessionTimes.DateStyle or SessionTimes.IntervalStyle;
+            var isRead = used.MayRead(name, context) || (isTime && used.Times != TimeUse.None)
+                || (name == SearchPath.Setting && (used.ReadsPath || query.ReadsDefinitions));
+            var formatsResult = (isTime && query.Columns.Any(static column => TimeUses.OfText(column.Type) != TimeUse.None))
+                || (name == ClientEncoding.Setting && query.Columns.Length > changed.Length);
+            if ((isRead && !query.IsOneCall) || formatsResult)
+            {
+                throw SqlException.Unsupported($"a statement that both changes the setting {name} and depends on it");
+            }
+        }
+    }
+
+    /// <summary>Returns the result of the client's statement with the changes of the session.</summary>
+    /// <exception cref="SqlException">The later statements of a request of REST were bound with a setting that has changed.</exception>
+    public SqlResult AddTo(SqlResult result)
+    {
+        if (Taken is null && Mark.Changes.IsEmpty)
+        {
+            return result;
+        }
+
+        if (_request.Whole.Sql.Connection is null && (_request.Part.Queries.Length > 1 || !_request.EndsText)
+            && Mark.Changes.FirstOrDefault(one => AffectsBinding(one.Name) && Differs(_request.Settings, one.Name)) is { } change)
+        {
+            throw SqlException.Unsupported($"a change of {change.Name} in a request with several statements");
+        }
+
+        var taken = result.Sequences is { } own ? Taken?.Then(own) ?? own : Taken;
+        return result with { Sequences = taken, Settings = Mark.Changes };
+    }
+
+    /// <summary>Leaves the plan and the transaction as they were, for another attempt.</summary>
+    public void Dispose()
+    {
+        (_prepared.Binding.Session, _prepared.Context.Times) = (null, _times);
+        _holder?.Timeout = _lockTimeout;
+    }
+
+    private static bool AffectsBinding(string name) =>
+        name is SessionTimes.Zone or SessionTimes.DateStyle or SessionTimes.IntervalStyle or SearchPath.Setting;
+
+    private bool Differs(Settings earlier, string name) =>
+        SessionSettings.ValueOf(earlier, name) != SessionSettings.ValueOf(Settings, name);
+
+    private void CheckMayChange(string name, bool isInCode)
+    {
+        if (_request.Part.Cursor is not null)
+        {
+            throw SqlException.Unsupported("a change of a setting by the query of a cursor");
+        }
+
+        // The other statements of the code would continue in another mode, or their rows in another encoding.
+        var needsOwnStatement = name is SessionSettings.DefaultIsolation or SessionSettings.DefaultReadOnly or ClientEncoding.Setting
+            && (isInCode || _request.Whole.Sql.Connection is null);
+        if (needsOwnStatement
+            || name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels)
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, $"only a SET that the client sends can change {name}");
+        }
+    }
+
+    // A value may name only the form or only the order. The options of the connection are not known here.
+    private string WholeDateStyle(string given)
+    {
+        if (given.Contains("default", StringComparison.OrdinalIgnoreCase))
+        {
+            throw SqlException.Unsupported("set_config of DateStyle to DEFAULT");
+        }
+
+        return SessionTimes.ReadDateStyle(given, SessionSettings.ValueOf(Settings, SessionTimes.DateStyle)!) ?? given;
+    }
+}
