@@ -43,7 +43,7 @@ public sealed class PushdownTests
     [InlineData("SELECT id FROM posts WHERE topic = 1 LIMIT 1", "filter, limit", 1)]
     [InlineData("SELECT sum(day::float8) FROM posts WHERE id % 100 = 0", "filter", 30)]
     [InlineData("SELECT count(DISTINCT day) FROM posts WHERE id % 100 = 0 AND random() < 2", "a part of the filter", 30)]
-    [InlineData("SELECT id FROM posts WHERE id % 100 = 0 AND get_byte('a', topic * 0) > 0", "a part of the filter", 30)]
+    [InlineData("SELECT id FROM posts WHERE id % 100 = 0 AND random() + topic * 0 >= 0", "a part of the filter", 30)]
     [InlineData("SELECT id FROM posts p WHERE id % 100 = 0 AND p IS DISTINCT FROM NULL", "a part of the filter", 30)]
     [InlineData("SELECT count(ROW(1)) FROM posts WHERE id % 100 = 0", "filter", 30)]
     [InlineData("SELECT 1 / (day + 1) FROM posts WHERE id % 100 = 0 ORDER BY topic LIMIT 1", "filter", 30)]
