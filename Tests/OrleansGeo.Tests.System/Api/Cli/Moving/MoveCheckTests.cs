@@ -18,7 +18,7 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
             CREATE TABLE kinds (id int PRIMARY KEY, name text);
             CREATE VIEW grouped AS SELECT id, name, to_tsvector(name)::text FROM kinds GROUP BY id;
             CREATE TABLE bare ();
-            CREATE FUNCTION split() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN CREATE TABLE later (); RETURN NULL; END';
+            CREATE FUNCTION split() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM ctid FROM events; RETURN NULL; END';
             CREATE TRIGGER split AFTER INSERT ON events EXECUTE FUNCTION split();
             CREATE FUNCTION total() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(*) FROM pages); END';
             SELECT lo_create(0);
@@ -32,7 +32,7 @@ public sealed class MoveCheckTests(MoveServers servers) : IClassFixture<MoveServ
             + "    likewise: column public.pages words\n    therefore also: table public.drafts, [^\n]*table public.pages and 2 more"
             + ".*view public.grouped: .*likewise: default public.pages hint\n.*column public.pages flags: "
             + ".*materialized view public.sizes: .*index public.by_tags: .*fix: "
-            + ".*can fail.*function public.total\\(\\): [^\n]*\"pages\".*trigger public.events split: [^\n]*DDL"
+            + ".*can fail.*function public.total\\(\\): [^\n]*\"pages\".*trigger public.events split: [^\n]*ctid"
             + ".*cannot be followed.*table public.events.*REPLICA IDENTITY FULL", said);
         Assert.Equal(databases, await move.TargetAsync("SHOW DATABASES", "postgres"));
         using var geo = new Geo(move.Node.AbsoluteUri);
