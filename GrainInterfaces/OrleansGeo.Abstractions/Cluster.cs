@@ -1,4 +1,3 @@
-using OrleansGeo.Compatibility;
 using OrleansGeo.Descriptions;
 
 namespace OrleansGeo;
@@ -77,13 +76,13 @@ public sealed record RangeInfo(
     ImmutableArray<ReplicaInfo> Replicas, string Goal, bool GoalMet, string? Shortfall, long? SizeBytes,
     HlcTimestamp? ClosedTimestamp, double? ClosedLagMs, string? Misplaced)
 {
-    /// <summary>The home region of the range's rows. Null for system data, and in the answer of a node of 0.1.0.</summary>
+    /// <summary>The home region of the range's rows. Null for system data.</summary>
     [Since(2)]
     public string? HomeRegion { get; init; }
 
     /// <summary>The facts of <see cref="Table"/>.</summary>
     [Since(2)]
-    internal RangeOwner Owner { get => field ?? ReleasedTexts.OwnerOf(Table); init; }
+    internal RangeOwner Owner { get => field ?? new(RangeOwnerKind.Table, null, Table); init; }
 }
 
 /// <summary>The measured round-trip time between the called node and another.</summary>

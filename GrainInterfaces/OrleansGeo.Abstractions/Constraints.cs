@@ -59,14 +59,14 @@ internal sealed record PendingCheck(string Operation, CheckSpec Check);
 [Encoded]
 internal sealed record PendingType(string Operation, int ColumnId, string SqlType);
 
-/// <summary>Finds the parts of definitions that nodes of 0.1.0 would lose or misread. Pure.</summary>
-internal static class NewerDefinitions
+/// <summary>Finds the parts of definitions that only SQL can declare. A request with one has a longer encoding. Pure.</summary>
+internal static class SqlFields
 {
-    /// <summary>True if a table has a field that the first formats cannot hold.</summary>
-    public static bool HasFields(TableSpec table) => !table.Checks.IsEmpty || !table.ForeignKeys.IsEmpty || table.PrimaryKeyName is not null
-        || table.Columns.Any(HasFields) || table.Indexes.Any(HasFields);
+    public static bool HasSqlFields(this TableSpec table) =>
+        !table.Checks.IsEmpty || !table.ForeignKeys.IsEmpty || table.PrimaryKeyName is not null
+        || table.Columns.Any(HasSqlFields) || table.Indexes.Any(HasSqlFields);
 
-    public static bool HasFields(ColumnSpec column) => column is not { SqlType: null, Sequence: null, Hidden: false };
+    public static bool HasSqlFields(this ColumnSpec column) => column is not { SqlType: null, Sequence: null, Hidden: false };
 
-    public static bool HasFields(IndexSpec index) => index.Role != IndexRole.Index;
+    public static bool HasSqlFields(this IndexSpec index) => index.Role != IndexRole.Index;
 }

@@ -75,14 +75,14 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     /// <summary>True if the entries depend on a column in any way.</summary>
     internal bool Uses(string column) => IsDefinedOn(column) || Storing.Contains(column);
 
-    /// <summary>Returns the element for an expression of SQL. It needs cluster version 3.</summary>
+    /// <summary>Returns the element for an expression of SQL.</summary>
     internal static string Expression(string text) => $"({text})";
 
     internal static bool IsExpression(string element) => element is ['(', .., ')'];
 
     /// <summary>
     /// Returns the element that indexes exactly what <c>lower</c> of SQL returns. Unlike <see cref="Lower"/>, it keeps the forms of a small
-    /// letter apart, such as both sigmas. It needs cluster version 3.
+    /// letter apart, such as both sigmas.
     /// </summary>
     internal static string LowerCase(string column) => $"lowercase({column})";
 

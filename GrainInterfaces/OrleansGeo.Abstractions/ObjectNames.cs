@@ -24,7 +24,7 @@ internal static class ObjectNames
     /// <summary>Returns whether a name has the form that <see cref="FormOf"/> describes.</summary>
     public static bool IsValid(string name, NameKind kind) => kind switch
     {
-        NameKind.Label => IsPlain(name, isWide: false),
+        NameKind.Label => IsLabel(name),
         NameKind.Database => QualifiedNames.NameOf(name) is var own && IsOfSql(own) && QualifiedNames.PartOf(own) == name,
         NameKind.Table => (QualifiedNames.SchemaOf(name), QualifiedNames.LocalOf(name)) is var (schema, local)
             && IsOfSql(schema) && IsOfSql(local) && QualifiedNames.Join(schema, local) == name,
@@ -40,14 +40,9 @@ internal static class ObjectNames
         _ => $"1 to {NameLength.BytesMax} bytes of UTF-8 without U+0000",
     };
 
-    /// <summary>Returns whether nodes before cluster version 3 accept a name. Their wide names are those within a database.</summary>
-    public static bool IsPlain(string name, bool isWide) =>
-        name.Length is > 0 and <= GeoLimits.NameCharsMax && MayBegin(name[0], isWide)
-        && name.All(c => MayBegin(c, isWide) || char.IsAsciiDigit(c) || c is '-' or '_');
+    private static bool IsLabel(string name) => name.Length is > 0 and <= GeoLimits.NameCharsMax && char.IsAsciiLetterLower(name[0])
+        && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_');
 
     private static bool IsOfSql(string name) =>
         NameLength.Of(name) is > 0 and <= NameLength.BytesMax && !name.Contains('\0') && DatumText.IsWellFormed(name);
-
-    private static bool MayBegin(char c, bool isWide) =>
-        char.IsAsciiLetterLower(c) || (isWide && (char.IsAsciiLetterUpper(c) || c is '_' or '~'));
 }

@@ -1,4 +1,3 @@
-using OrleansGeo.Compatibility;
 using OrleansGeo.Descriptions;
 
 namespace OrleansGeo;
@@ -93,7 +92,7 @@ public sealed record OperationInfo(
 
     /// <summary>The moment as of which a backup or copy reads the rows; null for other operations.</summary>
     [Since(2)]
-    internal HlcTimestamp? AsOf { get => field ?? ReleasedTexts.MomentOf(What); init; }
+    internal HlcTimestamp? AsOf { get; init; }
 
     /// <summary>The backup that a verification reads; null for other operations. Only in the list of a node in this process.</summary>
     [NotEncoded]
@@ -237,11 +236,11 @@ public sealed record SurvivalShortfall(string Loss, int Ranges, string Table, lo
 {
     /// <summary>The facts of <see cref="Loss"/>; null if they are not known.</summary>
     [Since(2)]
-    internal SurvivalLoss? Lost { get => field ?? ReleasedTexts.LossOf(Loss); init; }
+    internal SurvivalLoss? Lost { get; init; }
 
     /// <summary>The facts of <see cref="Table"/>.</summary>
     [Since(2)]
-    internal RangeOwner Owner { get => field ?? ReleasedTexts.OwnerOf(Table); init; }
+    internal RangeOwner Owner { get => field ?? new(RangeOwnerKind.Table, null, Table); init; }
 
     private (string, int, string, long, bool, string) Values => (Loss, Ranges, Table, Range, BreaksGoal, Reason);
 

@@ -47,7 +47,7 @@ public interface IRangeGrain : IGrainWithStringKey
     [ResponseTimeout("00:01:10")]
     Task<Immutable<byte[]>> ChangeSchemaAsync(Immutable<byte[]> request, CancellationToken cancellation);
 
-    /// <summary>Executes a read for which no stream is open, or any request while the cluster has nodes of 0.1.0.</summary>
+    /// <summary>Executes a read for which no stream is open.</summary>
     [Alias("Ask")]
     [ResponseTimeout("00:01:10")]
     Task<Immutable<byte[]>> AskAsync(Immutable<byte[]> request, CancellationToken cancellation);

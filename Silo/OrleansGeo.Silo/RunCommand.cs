@@ -30,6 +30,8 @@ internal static class RunCommand
             .Sets(static (settings, isSet) => settings with { FirstStart = isSet }),
         Flag("--join", "makes an empty data directory join the running cluster as a new node, even at the first start of a seed")
             .Sets(static (settings, isSet) => settings with { Join = isSet }),
+        Lines("--migrate-without", "a permanently lost node, for which a node with data of an old release does not wait")
+            .Sets(static (settings, names) => settings with { MigrateWithout = names ?? [] }),
         Text("--advertise-http", "for a node that joins: address of its REST interface for others, as http://HOST:PORT")
             .Sets(static (settings, url) => settings with { AdvertiseHttp = url }),
         Text("--cluster-file", "the file that 'geo-silo init' created; by default read from the databases of --clustering")
@@ -66,8 +68,7 @@ internal static class RunCommand
             .Sets(static (settings, seconds) => settings with { TimeUntilDeadSeconds = seconds!.Value }),
         Number(
             "--merge-after-seconds",
-            "seconds with few requests after which a small range is merged with its neighbour; 0 for never. "
-            + "All nodes must know this option",
+            "seconds with few requests after which a small range is merged with its neighbour; 0 for never",
             defaults.MergeAfterSeconds)
             .Sets(static (settings, seconds) => settings with { MergeAfterSeconds = seconds!.Value }),
         Number(

@@ -57,7 +57,7 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
         HasVersionedResult = true,
     };
 
-    public override StoreOperation<TableInfo> Operation => NewerDefinitions.HasFields(Spec) ? WithNewerFields
+    public override StoreOperation<TableInfo> Operation => Spec.HasSqlFields() ? WithNewerFields
         : Spec.KeepVersions is not null ? WithKeepVersions : Spec.Expiry is null ? Definition : WithExpiry;
 
     protected override AuditName Audit => AuditOf($"{Database}/{Spec.Name}");
@@ -149,7 +149,7 @@ internal sealed partial record SetExpiry(TableRef Table, TableExpiry? Expiry) : 
     protected override AuditName Audit => new(Expiry is null ? "removeExpiry" : "setExpiry", Subject);
 }
 
-/// <summary>Sets or removes the value with which connections of SQL begin. From cluster version 3.</summary>
+/// <summary>Sets or removes the value with which connections of SQL begin.</summary>
 /// <param name="Database">The database.</param>
 /// <param name="Name">The setting in lower case; null to remove all.</param>
 /// <param name="Value">The value in its usual form; null to remove it.</param>

@@ -26,7 +26,7 @@ internal sealed partial record PurgeDatabase(string Database) : DatabaseRequest<
     public override StoreRight Right => new(Operation.Level, null);
 }
 
-/// <summary>Nodes send it to each other, from cluster version 3.</summary>
+/// <summary>Nodes send it to each other.</summary>
 [StoreOperation(154, StoreArea.Catalog, RightLevel.Read)]
 internal sealed partial record GetDatabaseUsage(long DatabaseId) : StoreRequest<DatabaseUsage>;
 

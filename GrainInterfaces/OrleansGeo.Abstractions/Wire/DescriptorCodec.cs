@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace OrleansGeo.Wire;
 
 /// <summary>
-/// The stored form of tables and databases from cluster version 3, which is generated from their declarations. This file has only what
+/// The stored form of tables and databases, which is generated from their declarations. This file has only what
 /// makes equal definitions equal, and what a reader may rely on. See docs/adr/0056.
 /// </summary>
 [Descriptors(typeof(TableInfo), typeof(DatabaseSpec))]

@@ -132,12 +132,12 @@ internal static partial class StoreCodec
     }
 
     public static void WriteLastTableChange(CodecWriter writer, TableChange change) =>
-        WriteLast(writer, change, Write, change.AddColumns.Any(NewerDefinitions.HasFields));
+        WriteLast(writer, change, Write, change.AddColumns.Any(SqlFields.HasSqlFields));
 
     public static TableChange ReadLastTableChange(ref CodecReader reader) => ReadLast(ref reader, ReadTableChange);
 
     public static void WriteLastIndexWork(CodecWriter writer, IndexWork work) =>
-        WriteLast(writer, work, Write, work is IndexWork.Add add && NewerDefinitions.HasFields(add.Index));
+        WriteLast(writer, work, Write, work is IndexWork.Add add && add.Index.HasSqlFields());
 
     public static IndexWork ReadLastIndexWork(ref CodecReader reader) => ReadLast(ref reader, ReadIndexWork);
 

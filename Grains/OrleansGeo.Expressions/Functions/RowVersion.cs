@@ -1,7 +1,3 @@
-using System.Buffers;
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-
 namespace OrleansGeo.Expressions;
 
 /// <summary>
@@ -15,10 +11,6 @@ internal static class RowVersion
 
     /// <summary>PostgreSQL reserves the smaller ids, and zero is the version of an object that a client has not saved.</summary>
     private const uint FirstId = 3;
-
-    // A stable function is not sent to replicas, so it needs no entry in the catalog of functions.
-    private static readonly ScalarFunction s_function = new(
-        ColumnName, [SqlType.Any], SqlType.Xid, FunctionTraits.Stable | FunctionTraits.AcceptsNulls | FunctionTraits.Variadic, _ => Hash);
 
     private static readonly ScalarFunction s_written = new(
         ColumnName, [], SqlType.Xid, FunctionTraits.Volatile, _ => static call => SqlValue.Int64(call.Context.OwnRowVersion!.Show()));
@@ -51,40 +43,6 @@ internal static class RowVersion
 
     /// <summary>Returns a new version.</summary>
     public static uint Draw(Prng random) => Math.Max(FirstId, (uint)(random.NextUInt64() >> 32));
-
-    /// <summary>
-    /// Returns the version that the builds of cluster version 2 give: a hash of the row's values. It is null for the row of nulls that an
-    /// outer join adds.
-    /// </summary>
-    public static Expression OfValues(IEnumerable<Expression> columns) => new Call(s_function, [.. columns], SqlType.Xid);
-
-    // Nulls add nothing, so a new column without a default changes no version.
-    private static SqlValue Hash(Invocation row)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        for (var i = 0; i < row.Count; i++)
-        {
-            if (!row[i].IsNull)
-            {
-                bytes.WriteNumber(i);
-                bytes.WriteBinaryField(SqlType.Text, SqlValue.Text(AsStored(row.TypeOf(i), row[i])));
-            }
-        }
-
-        row.Context.Spend(bytes.WrittenCount);
-        return bytes.WrittenCount == 0 ? SqlValue.Null
-            : SqlValue.Int64(Math.Max(FirstId, BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(bytes.WrittenSpan))));
-    }
-
-    // The text is the same before the value is written and after it is read.
-    private static string AsStored(SqlType type, SqlValue value) => type.Kind switch
-    {
-        TypeKind.Numeric => value.AsNumeric.WithoutTrailingZeros().ToString(),
-        TypeKind.Char => value.AsText.TrimEnd(' '),
-        TypeKind.Real or TypeKind.Double when value.AsDouble == 0 => "0",
-        TypeKind.Jsonb or TypeKind.Array when StoredType.Declared(type).TryStore(value) is { } stored => stored.AsJson(),
-        _ => type.Format(value),
-    };
 }
 
 /// <summary>The <see cref="RowVersion"/> of the rows that a transaction writes.</summary>

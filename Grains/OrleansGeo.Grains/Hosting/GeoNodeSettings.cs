@@ -67,10 +67,7 @@ public record GeoNodeSettings
     /// <summary>Seconds without contact before a node's replicas are rebuilt elsewhere. Must be the same on all nodes.</summary>
     public int TimeUntilDeadSeconds { get; set; } = 300;
 
-    /// <summary>
-    /// Seconds for which a small range must have few requests before it is merged with its neighbour; 0 for no merges. Set it only when all
-    /// nodes run a version that has this setting.
-    /// </summary>
+    /// <summary>Seconds for which a small range must have few requests before it is merged with its neighbour; 0 for no merges.</summary>
     public int MergeAfterSeconds { get; set; }
 
     /// <summary>Hours in which the node reads all its files and compares the replicas of its ranges; 0 for never.</summary>
@@ -93,6 +90,9 @@ public record GeoNodeSettings
 
     /// <summary>The places for backups, each as <c>NAME=FOLDER</c> or <c>NAME=s3://BUCKET/PREFIX?endpoint=URL&amp;keys=FILE</c>.</summary>
     public IReadOnlyList<string> BackupLocation { get; set; } = [];
+
+    /// <summary>The names of permanently lost nodes. A node with data of an old release does not wait until these are upgraded.</summary>
+    public IReadOnlyList<string> MigrateWithout { get; set; } = [];
 
     /// <summary>True if the preflight found no data of a node in the directory.</summary>
     internal bool IsFolderEmpty { get; set; }

@@ -87,6 +87,7 @@ public static class GeoSiloBuilderExtensions
             NewestVersionsBytes = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16, 16L << 20, 128L << 20),
             ColumnBatchBytes =
                 NodeStorage.ColumnBatchBytesFor((long?)settings.MemoryMb << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
+            MigrateWithout = [.. settings.MigrateWithout],
             BackupLocations = BackupLocationSettings.Open(settings.BackupLocation),
         };
         silo.Configure<SiloOptions>(options => options.SiloName = node.Name);

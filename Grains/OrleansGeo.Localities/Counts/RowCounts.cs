@@ -9,7 +9,6 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
     private const byte TokenKind = (byte)'n';
     private const byte PagesVersion = 1;
 
-    // From cluster version 2 on.
     private const byte RangesVersion = 2;
 
     // A forwarded count must answer before the called node stops waiting for it.

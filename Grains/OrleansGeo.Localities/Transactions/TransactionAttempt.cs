@@ -307,7 +307,7 @@ internal sealed class TransactionAttempt(
         _found.AddRange(plan.WantsRows ? written.Checked.AsSpan() : []);
         ReportProgress();
 
-        // Only the part with the anchor has the timestamp of the record. Ranges of 0.1.0 may call a repeated other part staged too.
+        // Only the part with the anchor has the timestamp of the record.
         if (written.Staged && (part.Positions[0] == 0 || PlantedBug.Is(RecordRules.BugAnyPartIsStaged)))
         {
             StagedAt = written.Timestamp;

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>Asks for the wall clock of a node, or answers. It travels in an envelope of its own, which older builds ignore.</summary>
+/// <summary>Asks for the wall clock of a node, or answers. It travels in an envelope of its own.</summary>
 [Encoded]
 internal sealed class ClockReport : NodeMessage
 {

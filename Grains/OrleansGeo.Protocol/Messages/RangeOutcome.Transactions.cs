@@ -6,8 +6,8 @@ namespace OrleansGeo.Protocol;
 internal abstract partial record RangeOutcome
 {
     /// <summary>
-    /// This copy of a write was not executed, because the stored rows of its keys are too large to evaluate at once. From
-    /// <see cref="ClusterVersion.TaggedFields"/>. From <see cref="ClusterVersion.Third"/>, a read of several keys can get it too.
+    /// This copy of a write was not executed, because the stored rows of its keys are too large to evaluate at once.
+    /// A read of several keys can get it too.
     /// </summary>
     /// <param name="Keys">About so many keys fit into one part; at least one.</param>
     [Encoded(91)]

@@ -1,4 +1,3 @@
-using OrleansGeo.Compatibility;
 using OrleansGeo.Consensus;
 using OrleansGeo.Transactions;
 
@@ -113,7 +112,7 @@ internal abstract partial record RangeOutcome
     public sealed record Overloaded(string Queue) : RangeOutcome
     {
         /// <summary>The outcome of a write of new data while the disks are full.</summary>
-        public static Overloaded DiskFull { get; } = new(ReleasedTexts.DiskSpace) { IsDiskFull = true };
+        public static Overloaded DiskFull { get; } = new("free disk space") { IsDiskFull = true };
 
         /// <summary>The outcome of a write that would have to wait too long for its turn in a range that is too large.</summary>
         public static Overloaded RangeTooLarge { get; } = new("writes to an oversized range") { IsRangeTooLarge = true };
@@ -123,7 +122,7 @@ internal abstract partial record RangeOutcome
 
         /// <summary>True if disks are full, and not a queue.</summary>
         [Since(2)]
-        internal bool IsDiskFull { get => field || Queue == ReleasedTexts.DiskSpace; init; }
+        internal bool IsDiskFull { get; init; }
 
         /// <summary>True if the range slows its writers, because it is too large.</summary>
         [Since(2)]
@@ -164,10 +163,10 @@ internal abstract partial record RangeOutcome
     {
         /// <summary>The operation was not executed, and may be possible in a moment.</summary>
         [Since(2)]
-        internal bool IsTemporary { get => field || Why.EndsWith(ReleasedTexts.TemporarySuffix, StringComparison.Ordinal); init; }
+        internal bool IsTemporary { get; init; }
 
         /// <summary>Creates an outcome for which <see cref="IsTemporary"/> is true.</summary>
-        public static Unsuitable CreateTemporary(string why) => new(why + ReleasedTexts.TemporarySuffix) { IsTemporary = true };
+        public static Unsuitable CreateTemporary(string why) => new($"{why}; try again") { IsTemporary = true };
     }
 }
 
@@ -195,18 +194,18 @@ public enum RefusalReason : byte
     /// <summary>Another row has the same values in a unique index.</summary>
     NotUnique = 7,
 
-    /// <summary>The writes would make too large a log entry. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    /// <summary>The writes would make too large a log entry.</summary>
     EntryTooLarge = 8,
 
-    /// <summary>The resulting row violates a check or a declared type. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    /// <summary>The resulting row violates a check or a declared type.</summary>
     Violation = 9,
 
     /// <summary>
     /// Nothing was to be written: a gateway only uses the record of the refusal, so that later attempts of a request find what the first
-    /// one has chosen. From <see cref="ClusterVersion.TaggedFields"/>.
+    /// one has chosen.
     /// </summary>
     Note = 10,
 
-    /// <summary>A foreign key is violated, or its action is refused. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    /// <summary>A foreign key is violated, or its action is refused.</summary>
     ForeignKey = 11,
 }

@@ -17,7 +17,7 @@ internal sealed record DigestScope(VersionPosition From, VersionPosition To, Hlc
 
 internal abstract partial record RangeOperation
 {
-    /// <summary>Asks the replica of the receiving node for a digest of its data. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    /// <summary>Asks the replica of the receiving node for a digest of its data.</summary>
     /// <param name="Scope">The versions.</param>
     /// <param name="MayNarrow">The replica chooses the timestamps within the scope, and ends after a bounded amount of work.</param>
     [Encoded(110)]

@@ -9,7 +9,7 @@ internal abstract partial record RangeOperation
 
     /// <summary>
     /// Asks the replica of the receiving node about the rows in a span, for the planner of SQL. It reads the newest versions that it has,
-    /// and disturbs no transaction. From <see cref="ClusterVersion.Third"/>, like the next operation.
+    /// and disturbs no transaction.
     /// </summary>
     /// <param name="Span">Rows of a table.</param>
     /// <param name="Work">About the number of rows to read. With zero, the answer only has the number of changes.</param>

@@ -13,7 +13,7 @@ internal abstract partial record RangeOperation
 {
     /// <summary>
     /// A client's whole request, for the gateway of a node in the region of its rows. The answer is a <see cref="RangeOutcome.Executed"/>;
-    /// any other outcome says that nothing was executed. From <see cref="ClusterVersion.TaggedFields"/>.
+    /// any other outcome says that nothing was executed.
     /// </summary>
     /// <param name="Request">The request in the format of <see cref="Wire.StoreWire"/>.</param>
     /// <param name="Name">The name under which a write is recorded.</param>

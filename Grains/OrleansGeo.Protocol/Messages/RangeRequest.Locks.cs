@@ -2,7 +2,7 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
-// The operations of row locks, from ClusterVersion.TaggedFields. See docs/adr/0042.
+// The operations of row locks. See docs/adr/0042.
 internal abstract partial record RangeOperation
 {
     /// <summary>
@@ -85,14 +85,13 @@ internal abstract partial record RangeOperation
 
     /// <summary>
     /// Checks that no other transaction has taken the locks of some keys since their grants. Answered with
-    /// <see cref="RangeOutcome.ConditionChecked"/>. From <see cref="ClusterVersion.Third"/>.
+    /// <see cref="RangeOutcome.ConditionChecked"/>.
     /// </summary>
     [Encoded(165)]
     public sealed record CheckLocks(TransactionId Owner, ImmutableArray<Key> Keys, ImmutableArray<LockGrant> Grants) : RangeOperation;
 
     /// <summary>
-    /// Asks the gateway of the receiving node for its open transactions that some fences would abort. From
-    /// <see cref="ClusterVersion.Third"/>.
+    /// Asks the gateway of the receiving node for its open transactions that some fences would abort.
     /// </summary>
     [Encoded(166)]
     public sealed record FindTableUsers(ImmutableArray<TableFence> Tables) : RangeOperation;

@@ -2,7 +2,7 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
-// The operations of pipelined commits, from ClusterVersion.Third. See docs/adr/0075.
+// The operations of pipelined commits. See docs/adr/0075.
 internal abstract partial record RangeOperation
 {
     /// <summary>

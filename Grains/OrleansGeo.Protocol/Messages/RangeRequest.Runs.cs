@@ -2,11 +2,11 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// Makes a <see cref="RangeOperation.Write"/> a run: puts and inserts without preconditions, in ascending order of their keys. The range of
-/// the first key takes as many rows as suits it, at least one, and decides about each of them on its own. See docs/adr/0032. From
-/// <see cref="ClusterVersion.TaggedFields"/>; from <see cref="ClusterVersion.Fourth"/> also with upserts and merges.
+/// the first key takes as many rows as suits it, at least one, and decides about each of them on its own. See docs/adr/0032.
+/// Upserts and merges need <see cref="ClusterVersion.Fourth"/>.
 /// </summary>
 /// <param name="KeepsAbove">A key is not written if it has a version above this timestamp, even a deletion.</param>
-/// <param name="NeedsNewKeys">The range declines the rows if one of their keys has a version.</param>
+/// <param name="NeedsNewKeys">The range declines the rows if one of their keys has a version. Only the previous release sets it.</param>
 /// <param name="Declined">If positive, the range writes nothing, and records that this many rows are declined.</param>
 [Encoded]
 internal sealed record RunRules(HlcTimestamp KeepsAbove, bool NeedsNewKeys = false, int Declined = 0)

@@ -4,14 +4,13 @@ internal abstract partial record RangeOperation
 {
     /// <summary>
     /// Takes the next values of the sequence of a column from the gateway of the receiving node. Answered with
-    /// <see cref="RangeOutcome.SequenceValues"/>. From <see cref="ClusterVersion.Third"/>.
+    /// <see cref="RangeOutcome.SequenceValues"/>.
     /// </summary>
     [Encoded(200)]
     public sealed record TakeSequenceValues(Key Counter, int Position, int Count) : RangeOperation;
 
     /// <summary>
     /// Makes the node stop handing out the values that it has reserved with a version of the counter. The answer has the first of them.
-    /// From <see cref="ClusterVersion.Third"/>.
     /// </summary>
     [Encoded(201)]
     public sealed record ReturnSequenceValues(Key Counter, HlcTimestamp Version) : RangeOperation;

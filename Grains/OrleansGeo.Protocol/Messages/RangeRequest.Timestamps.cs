@@ -17,14 +17,14 @@ internal sealed record UnansweredPart(int Position, NodeId Hint);
 internal abstract partial record RangeOperation
 {
     /// <summary>
-    /// Asks a node for the <see cref="LatestTimestamp"/> of several of its ranges. From <see cref="ClusterVersion.TaggedFields"/>.
+    /// Asks a node for the <see cref="LatestTimestamp"/> of several of its ranges.
     /// </summary>
     [Encoded(100)]
     public sealed record LatestTimestamps(ImmutableArray<RangePart> Parts) : RangeOperation;
 
     /// <summary>
     /// Asks a node for its clock, and for the parts whose lease it lacks. It waits for nothing, and is no request of these ranges. Answered
-    /// like <see cref="LatestTimestamps"/>. From <see cref="ClusterVersion.Third"/>.
+    /// like <see cref="LatestTimestamps"/>.
     /// </summary>
     [Encoded(214)]
     public sealed record ConfirmLeases(ImmutableArray<RangePart> Parts) : RangeOperation;

@@ -27,9 +27,8 @@ internal abstract partial record RangeOperation
         internal bool IsSizeChecked { get; init; }
 
         /// <summary>
-        /// Empty, or the <see cref="Intent.Request"/> of each write. The intents are refused if one of these requests has a record. From
-        /// <see cref="ClusterVersion.TaggedFields"/>. A node that passes the operation on may not know that version yet, and must not leave
-        /// them out. So they have a number of their own, instead of a version.
+        /// Empty, or the <see cref="Intent.Request"/> of each write. The intents are refused if one of these requests has a record.
+        /// With them, the operation has a number of its own.
         /// </summary>
         internal ImmutableArray<RequestName> Requests { get; init; } = [];
 
@@ -47,7 +46,7 @@ internal abstract partial record RangeOperation
 
     /// <summary>
     /// Tells the receiving node that a transaction is committed. Its leaders of the given ranges keep that in memory, and treat the
-    /// intents as versions. The message may be lost. From <see cref="ClusterVersion.Third"/>, like the next operation.
+    /// intents as versions. The message may be lost.
     /// </summary>
     [Encoded(210)]
     public sealed record AnnounceCommit(TransactionId Id, HlcTimestamp At, ImmutableArray<RangeId> Ranges) : RangeOperation;
@@ -122,7 +121,7 @@ internal abstract partial record RangeOperation
 
     /// <summary>
     /// Counts the intents and shared locks of a transaction in a span, at or below a timestamp. Afterwards it can write no others there.
-    /// Answered with <see cref="RangeOutcome.IntentsCounted"/>. From <see cref="ClusterVersion.Third"/>.
+    /// Answered with <see cref="RangeOutcome.IntentsCounted"/>.
     /// </summary>
     [Encoded(190)]
     public sealed record CountIntents(KeySpan Span, TransactionId Id, HlcTimestamp At) : RangeOperation;
@@ -135,7 +134,7 @@ internal abstract partial record RangeOperation
 
     /// <summary>
     /// Commits a transaction whose intents are all written, and whose keys are too many for its record. Answered like
-    /// <see cref="UpdateTransactionRecord"/>. From <see cref="ClusterVersion.TaggedFields"/>, like the next three operations.
+    /// <see cref="UpdateTransactionRecord"/>.
     /// </summary>
     [Encoded(170)]
     public sealed record CommitSpans(TransactionTag Transaction, HlcTimestamp At, ImmutableArray<KeySpan> Spans, RequestName Request)

@@ -1,4 +1,3 @@
-using OrleansGeo.Compatibility;
 using OrleansGeo.Consensus;
 using OrleansGeo.Transactions;
 

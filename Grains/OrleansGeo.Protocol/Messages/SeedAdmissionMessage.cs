@@ -13,7 +13,7 @@ internal enum SeedAdmissionKind : byte
     Refused = 3,
 }
 
-/// <summary>Admits a seed node at its first start. It travels in an envelope of its own, which older builds ignore.</summary>
+/// <summary>Admits a seed node at its first start. It travels in an envelope of its own.</summary>
 [Encoded]
 internal sealed class SeedAdmissionMessage : NodeMessage
 {

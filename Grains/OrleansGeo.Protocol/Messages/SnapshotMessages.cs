@@ -21,7 +21,7 @@ internal sealed class SnapshotFetch : NodeMessage
     public required byte[] After { get; init; }
 }
 
-/// <summary>The receiver refuses a snapshot, so the next one can be sent. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+/// <summary>The receiver refuses a snapshot, so the next one can be sent.</summary>
 [Encoded]
 internal sealed class SnapshotCancel : NodeMessage
 {

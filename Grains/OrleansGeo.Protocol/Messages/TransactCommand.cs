@@ -17,7 +17,6 @@ internal sealed class TransactCommand
 
     /// <summary>
     /// Intents that become versions although their records may still be staged. Each leaves a <see cref="Intent.IsReceipt">receipt</see>.
-    /// From <see cref="ClusterVersion.Third"/>.
     /// </summary>
     public List<Resolution> EarlyResolutions { get; init; } = [];
 

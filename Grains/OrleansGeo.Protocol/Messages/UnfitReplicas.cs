@@ -6,7 +6,7 @@ internal readonly record struct ReplicaPlace(RangeId Range, NodeId Node);
 
 /// <summary>
 /// All replicas of which the sender knows that they cannot acknowledge a write now: the lagging voters of the ranges that it leads, and its
-/// own replicas that have failed. It travels in an envelope of its own, which older builds ignore.
+/// own replicas that have failed. It travels in an envelope of its own.
 /// </summary>
 [Encoded]
 internal sealed class UnfitReplicas : NodeMessage

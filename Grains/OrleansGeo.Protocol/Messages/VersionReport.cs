@@ -1,6 +1,6 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>The newest cluster version that the sender reads. It travels in an envelope of its own, which older builds ignore.</summary>
+/// <summary>The newest cluster version that the sender reads. It travels in an envelope of its own.</summary>
 [Encoded]
 internal sealed class VersionReport : NodeMessage
 {

@@ -11,9 +11,6 @@ namespace OrleansGeo.Protocol;
 [Encoded]
 internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datum Missing)
 {
-    /// <summary>The field in the stored record of a table. It has the id of the column, so the column can be renamed.</summary>
-    internal static TableTag Tag { get; } = new(21, static table => table.Spec.Expiry is not null, WriteField, ReadField);
-
     /// <summary>The timestamp column; it is always null if the age counts from the version.</summary>
     internal ColumnSource Source => new(ColumnId, KeyPosition, Missing);
 
@@ -53,23 +50,6 @@ internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Da
 
     /// <summary>Returns a stored row as a read at a timestamp sees it.</summary>
     public FoundValue Visible(FoundValue row, HlcTimestamp at) => IsExpired(row, at) ? new(row.Key, HlcTimestamp.Zero, null) : row;
-
-    private static void WriteField(CodecWriter writer, TableInfo table)
-    {
-        var position = table.ExpiryPosition();
-        Invariant.Holds(position >= 0 || table.Spec.Expiry!.Column is null);
-        writer.WriteInt32(position < 0 ? 0 : table.ColumnIds[position]);
-        writer.WriteInt64(table.Spec.Expiry!.After.Ticks);
-    }
-
-    private static TableInfo ReadField(ref CodecReader reader, TableInfo table)
-    {
-        var (id, after) = (reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64()));
-        var column = id == 0 ? null
-            : table.ColumnIds.IndexOf(id) is >= 0 and var position ? table.Spec.Columns[position].Name
-            : throw new CodecException($"the expiry of a table names the column {id}, which the table does not have");
-        return table with { Spec = table.Spec with { Expiry = new(column, after) }, StoredExpiryColumnId = id };
-    }
 
     private Datum KeyValueIn(Key key)
     {

@@ -59,7 +59,7 @@ internal static class RowPatch
     // Adds whether a sum may be a long decimal. It needs a declared type too.
     private const byte WithLongSums = 4;
 
-    // Adds the form of merged JSON. Only from cluster version 3 does a column have another form than the canonical one.
+    // Adds the form of merged JSON.
     private const byte WithForms = 5;
 
     /// <summary>Encodes a patch. The column ids must be strictly ascending.</summary>

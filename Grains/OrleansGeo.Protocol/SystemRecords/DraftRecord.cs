@@ -4,7 +4,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// An open transaction that changes tables. Their records name it in their <see cref="TableHold"/>. The write that removes this record
-/// releases them all. From <see cref="ClusterVersion.Third"/>. See docs/adr/0052.
+/// releases them all. See docs/adr/0052.
 /// </summary>
 /// <param name="Id">16 random bytes, as hexadecimal digits.</param>
 /// <param name="Database">The name of its database.</param>

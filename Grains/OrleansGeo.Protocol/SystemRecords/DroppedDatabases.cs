@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The rules for the records of dropped databases, which need <see cref="ClusterVersion.Third"/>. Such a database has its name, '@' and its
+/// The rules for the records of dropped databases. Such a database has its name, '@' and its
 /// id as its name, and the version of its record is the time of the drop. Its tables are dropped tables with that name as their database,
 /// so no database in use can take them for its own. They are removed when the record of the database is gone. Pure.
 /// </summary>

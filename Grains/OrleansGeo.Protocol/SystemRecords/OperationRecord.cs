@@ -42,7 +42,7 @@ internal sealed record OperationRecord(
     /// <summary>The state of the job that executes the operation; null for changes of placement and work on indexes.</summary>
     public JobState? Job { get; init; }
 
-    /// <summary>The error that ended its last step; null if there was none. Needs <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    /// <summary>The error that ended its last step; null if there was none.</summary>
     public string? Obstacle { get; init; }
 
     /// <summary>The SQLSTATE of the failure if rows violate a new constraint or index; otherwise null.</summary>
@@ -70,13 +70,9 @@ internal sealed record OperationRecord(
     public byte[] Encode()
     {
         var writer = new CodecWriter();
-        if ((Obstacle is not null && !HasEnded) || Job?.AsOf is not null || Index?.ExpressionState is not null)
-        {
-            writer.WriteByte(WithNewerFields);
-            writer.WriteFieldVersion((byte)(Index?.ExpressionState is null ? ClusterVersion.TaggedFields : ClusterVersion.Third));
-            writer.WriteOptional(HasEnded ? null : Obstacle);
-        }
-
+        writer.WriteByte(WithNewerFields);
+        writer.WriteFieldVersion((byte)ClusterVersions.Minimum);
+        writer.WriteOptional(HasEnded ? null : Obstacle);
         writer.WriteByte(Job is not null ? WithJob : Index is not null ? WithIndex : Plain);
         writer.WriteString(Id);
         writer.WriteString(Database);

@@ -2,7 +2,7 @@ using OrleansGeo.Wire;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>The node that may stop now. The one record needs no cluster version, because 0.1.0 ignores its key.</summary>
+/// <summary>The node that may stop now.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="For">The incarnation that may stop. The permit ends when the node has a later one.</param>
 [Encoded]

@@ -12,14 +12,14 @@ internal readonly record struct JoinRecord(NodeId Node, ImmutableArray<byte> Tok
 
 /// <summary>
 /// Encodes and decodes the values of the system range, each after a version byte. The MVCC version of a record is not part of it, but comes
-/// with the value. Decoding throws <see cref="CodecException"/> for anything that was not written here. A record is written in the oldest
-/// format that can represent it, so that a node with an older build can still read it.
+/// with the value. Decoding throws <see cref="CodecException"/> for anything that was not written here. A record has the lowest cluster
+/// version that can hold it, so that nodes of the previous release read it.
 /// </summary>
 internal static class SystemRecords
 {
     // The first byte of a record in the form of DescriptorCodec. The version of its fields follows.
-    private const byte DatabaseDescriptor = ReleasedRecords.NewestOfDatabase + 1;
-    private const byte TableDescriptor = ReleasedRecords.NewestOfTable + 1;
+    private const byte DatabaseDescriptor = OldRecords.NewestOfDatabase + 1;
+    private const byte TableDescriptor = OldRecords.NewestOfTable + 1;
 
     private static readonly RecordFormat<NodeRecord> s_node = new("a node record", ProtocolCodec.Write, ProtocolCodec.ReadNodeRecord);
 
@@ -89,11 +89,7 @@ internal static class SystemRecords
     /// <summary>Encodes a database.</summary>
     public static byte[] Encode(long id, DatabaseSpec spec)
     {
-        if (BeginDescriptor(DatabaseDescriptor, DescriptorCodec.VersionOf(spec)) is not { } writer)
-        {
-            return ReleasedRecords.Encode(id, spec);
-        }
-
+        var writer = BeginDescriptor(DatabaseDescriptor, DescriptorCodec.VersionOf(spec));
         writer.WriteInt64(id);
         DescriptorCodec.Write(writer, spec);
         return writer.ToArray();
@@ -107,7 +103,7 @@ internal static class SystemRecords
         var format = ReadFormat(ref reader, What, DatabaseDescriptor);
         var id = reader.ReadInt64();
         var spec = format == DatabaseDescriptor ? DescriptorCodec.ReadDatabaseSpec(ref reader)
-            : ReleasedRecords.ReadDatabase(ref reader, format);
+            : OldRecords.ReadDatabase(ref reader, format);
         reader.ExpectEnd(What);
         return new(id, spec, version);
     }
@@ -115,11 +111,7 @@ internal static class SystemRecords
     /// <summary>Encodes a table.</summary>
     public static byte[] Encode(TableInfo table)
     {
-        if (BeginDescriptor(TableDescriptor, DescriptorCodec.VersionOf(table)) is not { } writer)
-        {
-            return ReleasedRecords.Encode(table);
-        }
-
+        var writer = BeginDescriptor(TableDescriptor, DescriptorCodec.VersionOf(table));
         DescriptorCodec.Write(writer, table);
         return writer.ToArray();
     }
@@ -130,22 +122,16 @@ internal static class SystemRecords
         const string What = "a table record";
         var reader = new CodecReader(bytes);
         var format = ReadFormat(ref reader, What, TableDescriptor);
-        var table = format == TableDescriptor ? DescriptorCodec.ReadTableInfo(ref reader) : ReleasedRecords.ReadTable(ref reader, format);
+        var table = format == TableDescriptor ? DescriptorCodec.ReadTableInfo(ref reader) : OldRecords.ReadTable(ref reader, format);
         reader.ExpectEnd(What);
         return new(table, version);
     }
 
-    // Returns null for a record that a released format can hold.
-    private static CodecWriter? BeginDescriptor(byte format, byte version)
+    private static CodecWriter BeginDescriptor(byte format, byte version)
     {
-        if (version < (byte)ClusterVersion.Third)
-        {
-            return null;
-        }
-
         var writer = new CodecWriter();
         writer.WriteByte(format);
-        writer.WriteFieldVersion(version);
+        writer.WriteFieldVersion(Math.Max(version, (byte)ClusterVersions.Minimum));
         return writer;
     }
 

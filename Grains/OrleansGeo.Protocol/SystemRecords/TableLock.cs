@@ -2,7 +2,7 @@ using OrleansGeo.Wire;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>The holder of LOCK TABLE. The record needs no cluster version, because 0.1.0 ignores its key.</summary>
+/// <summary>The holder of LOCK TABLE.</summary>
 /// <param name="Node">The node of the connection; none if the lock is free.</param>
 /// <param name="For">The incarnation of that node. The lock ends when the node has a later one.</param>
 /// <param name="Owner">The random id of the block.</param>

@@ -5,17 +5,16 @@ namespace OrleansGeo.Protocol;
 /// <c>Next</c> meet it at the timestamp <c>At</c>, which is zero until it is chosen. The record of the table has the constraint.
 /// </summary>
 /// <param name="Table">The id of the table.</param>
-/// <param name="Column">The id of the column, which nodes of 0.1.0 read; zero for a check.</param>
+/// <param name="Column">The id of the column; zero for a check.</param>
 /// <param name="At">The timestamp.</param>
 /// <param name="Next">The next key to read.</param>
 internal sealed record ValidationState(long Table, int Column, HlcTimestamp At = default, Key? Next = null)
 {
     private const byte Format = 1;
 
-    // Only an operation that has ended has this format. Nodes of 0.1.0 do not read the state of such an operation.
+    // Only an operation that has ended has this format.
     private const byte WithSqlState = 2;
 
-    // From the third version of the cluster.
     private const byte WithWait = 3;
 
     /// <summary>The time until which it waits for open transactions that use the parents of a new table; zero if it does not.</summary>

@@ -12,12 +12,6 @@ internal static class VersionRetention
 
     private static readonly ConditionalWeakTable<object, StrongBox<long>> s_longestMs = [];
 
-    /// <summary>The field of the setting in the record of a table. Needs <see cref="ClusterVersion.TaggedFields"/>.</summary>
-    public static TableTag Tag { get; } = new(
-        22, static table => table.Spec.KeepVersions is not null,
-        static (writer, table) => writer.WriteInt64(table.Spec.KeepVersions!.Value.Ticks),
-        static (ref reader, table) => table with { Spec = table.Spec with { KeepVersions = new(reader.ReadInt64()) } });
-
     /// <summary>Returns how long a table keeps its versions. A table that is being restored or copied has no setting yet.</summary>
     public static long OfTable(TableInfo? table, long defaultMs) =>
         table is { Spec.KeepVersions: { } own, Spec.Name: var name } && (!UnfinishedTables.IsName(name) || AdvisoryTable.IsName(name))

@@ -30,7 +30,7 @@ internal sealed class ClusterUpgrade(Node node)
     public ImmutableArray<string> OlderNodes() =>
         node.System.Version >= ClusterVersions.Newest ? [] : [.. node.Peers.Where(SeemsOlder).Select(node.System.NameOf)];
 
-    /// <summary>True if only nodes that have just started are still to report. An older build does not answer, so time must tell.</summary>
+    /// <summary>True if only nodes that have just started are still to report. An older build is known only after some queries.</summary>
     public bool IsExpected() =>
         node.Peers.Where(SeemsOlder).All(peer => node.IsLive(peer) && _queriesWhileLive.GetValueOrDefault(peer) < QueriesOfOlderNode);
 

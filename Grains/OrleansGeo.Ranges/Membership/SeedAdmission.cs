@@ -7,7 +7,7 @@ namespace OrleansGeo.Ranges;
 /// <para>
 /// A seed with a new disk takes part in nothing until a majority of the <i>other</i> seeds has durably recorded the random id of that disk.
 /// Any two such majorities share a node, and a node records only one disk for each seed. So a second disk is never admitted, whichever
-/// nodes are down. Older builds recorded no disks; a node that has ever given support to the seed refuses it, too.
+/// nodes are down. Old data has no such records, so a node that has ever given support to the seed refuses it, too.
 /// </para>
 /// <para>
 /// Seeds admit each other only if they have the same build. The request states the newest version of its sender: an older build cannot

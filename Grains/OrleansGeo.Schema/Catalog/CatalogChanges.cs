@@ -26,7 +26,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         }
 
         var anchor = SystemKeys.Database(spec.Name);
-        var body = Hash('D', SystemRecords.Encode(0, spec));
+        var body = Hash('D', OldRecords.HashInputOf(spec));
         var end = await commit.RunAsync(scope, new(spec.Name, anchor, scope.IdempotencyKey, body), [anchor, SystemKeys.NextId], found =>
         {
             if (found[0].Value is not null)
@@ -305,6 +305,6 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     private static string Describe(ColumnSpec column) =>
         $"{column.Name} {column.Type} {column.Nullable} "
         + $"{(column.Default is { IsNull: false } value ? DatumText.Format(value) : "-")} {column.DefaultFunction}{column.GeneratedAs}"
-        + (!NewerDefinitions.HasFields(column) ? "" : $" as {column.SqlType} {column.Hidden} "
+        + (!column.HasSqlFields() ? "" : $" as {column.SqlType} {column.Hidden} "
             + (column.Sequence is null ? "" : RequestIds.Hex(column.Sequence, StoreCodec.Write)));
 }

@@ -64,7 +64,7 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     public List<NamedValue> FindBest(Identifier name) => NameMatch.FindBest(name, match => Find(name.Text, match));
 
     public IEnumerable<NamedValue> Find(string name, NameMatch match) =>
-        IsStored && name == RowVersion.ColumnName && !Columns.Any(column => column.Name == name)
-            ? [new(name, Version ?? RowVersion.OfValues(Columns.Select(column => column.Value)))]
+        IsStored && Version is not null && name == RowVersion.ColumnName && !Columns.Any(column => column.Name == name)
+            ? [new(name, Version)]
             : _byName[name].Where(column => match.Accepts(name, column.Name, column.IsImplicit));
 }

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>
-/// Stands in <see cref="TransactionRecord.Keys"/> for keys that must not be stored in the region of the record. From cluster version 3.
+/// Stands in <see cref="TransactionRecord.Keys"/> for keys that must not be stored in the region of the record.
 /// It is encoded as a key outside all ranges, so no message on the way to the record can leave it out.
 /// </summary>
 /// <param name="Span">A span between bounds of ranges, which every node knows. It overlaps no other one of the record.</param>

@@ -43,7 +43,7 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     public static RequestName None { get; } = new([], [], 0);
 
     /// <summary>
-    /// The answer that a repetition gets if this attempt commits; empty if it can be read from the rows again. From cluster version 2.
+    /// The answer that a repetition gets if this attempt commits; empty if it can be read from the rows again.
     /// </summary>
     internal ImmutableArray<byte> Answer { get; init; } = [];
 

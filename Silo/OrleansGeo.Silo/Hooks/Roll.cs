@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace OrleansGeo.Silo.Hooks;
 
 /// <summary>
@@ -65,15 +63,6 @@ internal sealed class Roll(KubernetesNamespace kubernetes, RegionNodes nodes, Wa
         return next;
     }
 
-    private async Task<string?> RefusalAsync(IReadOnlyList<NodePod> pods, NodePod pod)
-    {
-        // Nodes of 0.1.0 do not know the path. An upgraded node gives permits to them too.
-        var answer = await nodes.CallAsync(pods, HttpMethod.Post, PermitOf(pod));
-        if (answer.Status != HttpStatusCode.NotFound)
-        {
-            return answer.Refusal;
-        }
-
-        return (await nodes.CallAsync(pods, HttpMethod.Get, "/v1/cluster/health")).Refusal;
-    }
+    private async Task<string?> RefusalAsync(IReadOnlyList<NodePod> pods, NodePod pod) =>
+        (await nodes.CallAsync(pods, HttpMethod.Post, PermitOf(pod))).Refusal;
 }

@@ -30,7 +30,6 @@ public sealed class CatalogRecordTests
         var bytes = SystemRecords.Encode(table);
         var read = SystemRecords.DecodeTable(bytes, s_version).Info;
 
-        Assert.Equal(2, bytes[0]);
         Assert.Equal(table.Partitions, read.Partitions);
         Assert.Equal(table.Spec.Failover, read.Spec.Failover);
         Assert.Equal("west", read.HomeOf(8));
@@ -43,10 +42,10 @@ public sealed class CatalogRecordTests
     }
 
     [Fact]
-    public void Records_without_newer_features_use_the_old_format()
+    public void Records_without_newer_features_have_the_version_of_the_previous_release()
     {
-        Assert.Equal(1, SystemRecords.Encode(s_plain)[0]);
-        Assert.Equal(1, SystemRecords.Encode(3, new("app", "east", ["east", "west"]))[0]);
+        Assert.Equal((byte)ClusterVersions.Minimum, SystemRecords.Encode(s_plain)[1]);
+        Assert.Equal((byte)ClusterVersions.Minimum, SystemRecords.Encode(3, new("app", "east", ["east", "west"]))[1]);
         Assert.Equal([new TablePartition(7, "east")], SystemRecords.DecodeTable(SystemRecords.Encode(s_plain), s_version).Info.Partitions);
     }
 
@@ -55,7 +54,6 @@ public sealed class CatalogRecordTests
     {
         var table = s_plain with { AddedDefaults = [new(3, Datum.FromString("active")), new(5, Datum.FromDecimal(1.50m))] };
         var bytes = SystemRecords.Encode(table);
-        Assert.Equal(7, bytes[0]);
         Assert.Equal(table.AddedDefaults, SystemRecords.DecodeTable(bytes, s_version).Info.AddedDefaults);
         Assert.Equal(bytes, SystemRecords.Encode(SystemRecords.DecodeTable(bytes, s_version).Info));
     }

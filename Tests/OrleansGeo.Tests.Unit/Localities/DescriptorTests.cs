@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using OrleansGeo.Protocol;
 
@@ -16,7 +17,7 @@ public sealed class DescriptorTests
         7, "app", new("items", [new("id", DatumType.Int64, false)], ["id"], new TableLocality.Regional()), [1], 1, "east",
         SurvivalGoal.Zone);
 
-    // It has a value of every record that the released formats store.
+    // It has a value of every record that the old formats store.
     private static readonly TableInfo s_released = s_plain with
     {
         Spec = s_plain.Spec with
@@ -62,12 +63,44 @@ public sealed class DescriptorTests
     public void Every_property_of_a_database_is_stored() =>
         AssertStored(s_database, static spec => SystemRecords.DecodeDatabase(SystemRecords.Encode(3, spec), default).Spec);
 
+    // Each line of the file has a record of the same position here, as an old build has written it. The file never changes.
     [Fact]
-    public void Only_a_newer_property_needs_the_descriptor()
+    public void Records_of_every_old_format_are_read()
     {
-        Assert.Equal(ReleasedRecords.NewestOfTable, SystemRecords.Encode(s_released)[0]);
-        Assert.Equal([ReleasedRecords.NewestOfTable + 1, 3], SystemRecords.Encode(s_newer)[..2].Select(static one => (int)one));
+        var indexed = s_plain with { Spec = s_plain.Spec with { Indexes = s_released.Spec.Indexes }, IndexStates = s_released.IndexStates };
+        var altered = s_released with
+        {
+            Spec = s_released.Spec with
+            {
+                Columns = [s_released.Spec.Columns[0] with { SqlType = "integer", SequenceRestart = 5 }, s_released.Spec.Columns[1]],
+                Indexes = [new("byN", ["n"], Unique: true) { Role = IndexRole.Unique }],
+                PrimaryKeyName = "items_pkey",
+                KeepVersions = TimeSpan.FromHours(2),
+            },
+            HighestDroppedColumnId = 4,
+            FormerNames = ["things"],
+            GatherRegion = "east",
+        };
+        object[] records =
+        [
+            s_database with { SuperRegions = [] }, s_database, s_plain, s_plain with { Spec = s_plain.Spec with { Failover = ["west"] } },
+            s_plain with { Becomes = new TableLocality.Global() }, indexed, indexed with { MinSchemaVersion = 1 },
+            s_plain with { Earlier = s_released.Earlier }, s_plain with { AddedDefaults = s_released.AddedDefaults }, altered,
+        ];
+        var stored = File.ReadAllLines(GoldenFile()).Select(Convert.FromBase64String).ToArray();
+
+        Assert.Equal([1, 2, 1, 2, 3, 4, 5, 6, 7, 8], stored.Select(static bytes => (int)bytes[0]));
+        Assert.Equal(records.Select(Show), stored.Select((bytes, i) => Show(Decode(bytes, records[i]))));
+        Fuzz.Bytes(stored[^1], static bytes => SystemRecords.DecodeTable(bytes, default));
+
+        static object Decode(byte[] bytes, object model) =>
+            model is TableInfo ? SystemRecords.DecodeTable(bytes, default).Info : SystemRecords.DecodeDatabase(bytes, default).Spec;
     }
+
+    // The hash of a request to create a database must be equal on nodes of this and the previous release.
+    [Fact]
+    public void The_hash_input_of_a_plain_database_is_its_old_record() =>
+        Assert.Equal(Convert.FromBase64String(File.ReadAllLines(GoldenFile())[1])[2..], OldRecords.HashInputOf(s_database)[2..]);
 
     // Cluster version 3 is released, so this hash never changes. A new property needs a later version.
     [Fact]
@@ -77,7 +110,7 @@ public sealed class DescriptorTests
             .Select(static one => SystemRecords.Encode((TableInfo)one.Value))
             .Concat(VariantsOf(s_database with { Schemas = ["sales"] }, "").OrderBy(static one => one.Path, StringComparer.Ordinal)
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
-        byte[] all = [.. records.Where(static record => record[1] == (byte)ClusterVersion.Third).SelectMany(static record => record)];
+        byte[] all = [.. records.Where(static record => record[1] == 3).SelectMany(static record => record)];
 
         Assert.Equal("42f9fdb99f06ba4b", Convert.ToHexStringLower(SHA256.HashData(all))[..16]);
     }
@@ -93,6 +126,9 @@ public sealed class DescriptorTests
     [Fact]
     public void Changed_bytes_of_a_descriptor_are_read_or_refused() =>
         Fuzz.Bytes(SystemRecords.Encode(s_newer), static bytes => SystemRecords.DecodeTable(bytes, default));
+
+    private static string GoldenFile([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "golden", "old-records.txt");
 
     private static TableInfo Stored(TableInfo table) => SystemRecords.DecodeTable(SystemRecords.Encode(table), default).Info;
 

@@ -35,15 +35,6 @@ public sealed class VersionedFieldTests
     }
 
     [Fact]
-    public void Older_envelopes_have_these_facts_in_their_texts()
-    {
-        var temporary = Send(RangeOutcome.Unsuitable.CreateTemporary("why"), ClusterVersions.Unstated);
-        var full = Send(RangeOutcome.Overloaded.DiskFull, ClusterVersions.Unstated);
-        Assert.Equal(("why; try again", true), (temporary.Why, temporary.IsTemporary));
-        Assert.Equal(("free disk space", true), (full.Queue, full.IsDiskFull));
-    }
-
-    [Fact]
     public void Fields_of_a_newer_version_are_refused()
     {
         var envelope = new Envelope { From = new(1), To = new(2), Lane = Lane.Normal, Version = ClusterVersions.Newest };

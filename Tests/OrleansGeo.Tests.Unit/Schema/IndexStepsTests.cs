@@ -54,10 +54,8 @@ public sealed class IndexStepsTests
         var table = IndexSteps.Set(IndexSteps.Added(s_table, s_index, 9), new(9, IndexPhase.Ready) { ReadableFrom = new(77) });
         var read = SystemRecords.DecodeTable(SystemRecords.Encode(table), new(1)).Info;
         Assert.Equal((table.MinSchemaVersion, table.IndexStates[0]), (read.MinSchemaVersion, read.IndexStates[0]));
-        Assert.Equal(1, SystemRecords.Encode(s_table)[0]);
 
         var operation = new OperationRecord("a", "app", "items", OperationState.Running, new(5), null);
-        Assert.Equal(1, operation.Encode()[0]);
         var task = new IndexJobState(new IndexWork.Add(s_index), 9, true)
         {
             Next = new([1, 2]),

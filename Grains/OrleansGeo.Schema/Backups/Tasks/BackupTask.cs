@@ -43,7 +43,7 @@ internal abstract record BackupTask
     /// <summary>Fails unless the node sees the header that another node has written.</summary>
     public sealed record CheckHeader(string Folder) : BackupTask;
 
-    /// <summary>Fails unless the last file of each part exists. Nodes of the first release do not know this task.</summary>
+    /// <summary>Fails unless the last file of each part exists.</summary>
     public sealed record CheckParts(ImmutableArray<BackupPart> Parts) : BackupTask;
 
     public sealed record WriteManifest(BackupManifest Manifest) : BackupTask;

@@ -106,7 +106,7 @@ internal static class ConstraintRules
             return badKey;
         }
 
-        var taken = table.Indexes.Where(NewerDefinitions.HasFields).Select(static index => index.Name).Append(table.PrimaryKeyName)
+        var taken = table.Indexes.Where(SqlFields.HasSqlFields).Select(static index => index.Name).Append(table.PrimaryKeyName)
             .ToHashSet(StringComparer.Ordinal);
         var names = table.Checks.Select(static check => (check.Name, "check-exists", Field))
             .Concat(table.ForeignKeys.Select(static one => (one.Name, "foreign-key-exists", ForeignKeyRules.Field)));

@@ -62,7 +62,7 @@ internal static class IndexRules
 
     /// <summary>Returns the properties of SQL of an index as text for the hash of a request; empty for all earlier requests.</summary>
     public static string DescribeProperties(IndexSpec? index) => index is null ? ""
-        : (NewerDefinitions.HasFields(index) ? $" as {index.Role}" : "") + (index.NullsNotDistinct ? " nulls not distinct" : "")
+        : (index.HasSqlFields() ? $" as {index.Role}" : "") + (index.NullsNotDistinct ? " nulls not distinct" : "")
             + string.Concat(index.Orders.Select(static order => $" {order.IsDescending} {order.HasNullsFirst}"))
             + (index.Predicate is null ? "" : $" where {index.Predicate}");
 

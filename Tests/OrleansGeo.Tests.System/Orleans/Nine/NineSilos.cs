@@ -199,6 +199,21 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
         await slot.Process!.ReadyAsync();
     }
 
+    /// <summary>Starts a silo that is down.</summary>
+    public void Launch(Slot slot)
+    {
+        var isFirst = slot.Process is null;
+        if (!isFirst)
+        {
+            _ended.Add(slot.Process!); // Another task may still use it.
+        }
+
+        slot.Process = GeoSiloProcess.Start(
+            slot.Settings with { FirstStart = isFirst }, _network?.Inside(slot.Region) ?? [], slot.Version.Environment,
+            slot.Version.Program);
+        slot.IsWanted = true;
+    }
+
     public async ValueTask DisposeAsync()
     {
         Undo();
@@ -278,20 +293,6 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
             // In network namespaces the silos do not use loopback addresses.
             Security = new() { Insecure = _network is not null },
         };
-    }
-
-    private void Launch(Slot slot)
-    {
-        var isFirst = slot.Process is null;
-        if (!isFirst)
-        {
-            _ended.Add(slot.Process!); // Another task may still use it.
-        }
-
-        slot.Process = GeoSiloProcess.Start(
-            slot.Settings with { FirstStart = isFirst }, _network?.Inside(slot.Region) ?? [], slot.Version.Environment,
-            slot.Version.Program);
-        slot.IsWanted = true;
     }
 
     private async Task SuperviseAsync()

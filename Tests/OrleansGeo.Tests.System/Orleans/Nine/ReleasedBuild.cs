@@ -19,17 +19,14 @@ internal sealed class ReleasedBuild(string commit)
     /// <summary>The first commit with data format 1. Its messages and data must stay readable.</summary>
     public static ReleasedBuild First { get; } = new("143bd136");
 
-    /// <summary>Version 0.1.0.</summary>
-    public static ReleasedBuild Previous { get; } = new("7e57b83");
+    /// <summary>Version 0.1.0, the first with backups.</summary>
+    public static ReleasedBuild WithBackups { get; } = new("7e57b83");
 
     /// <summary>The last commit with cluster version 2, which has SQL.</summary>
-    public static ReleasedBuild WithSql { get; } = new("024f5eb6") { ClusterVersion = 2 };
+    public static ReleasedBuild WithSql { get; } = new("024f5eb6");
 
-    /// <summary>The last commit with cluster version 3.</summary>
-    public static ReleasedBuild WithTriggers { get; } = new("d7f134ba") { ClusterVersion = 3 };
-
-    /// <summary>The newest cluster version that the build reads.</summary>
-    public int ClusterVersion { get; private init; } = 1;
+    /// <summary>The previous release, from which a rolling upgrade starts. It has cluster version 3.</summary>
+    public static ReleasedBuild Previous { get; } = new("d7f134ba");
 
     public SiloVersion Silo()
     {

@@ -10,7 +10,7 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Tests.Orleans.Nine;
 
 /// <summary>
-/// A program that uses the clients of Orleans and of HTTP. <c>ReleasedBuild</c> compiles this file with the libraries of 0.1.0.
+/// A program that uses the clients of Orleans and of HTTP. <c>ReleasedBuild</c> compiles it with the libraries of the previous release.
 /// </summary>
 internal static class ReleasedClient
 {
@@ -47,7 +47,7 @@ internal static class ReleasedClient
         await database.TransactAsync(steps => steps.Put(products, new("milk", 2)));
         var (tea, rows) = (await products.GetAsync("tea"), await products.Scan().ToListAsync());
 
-        // These results have fields that 0.1.0 does not read.
+        // These results have versioned fields.
         var copy = Ok(await store.CopyTableAsync(products.Reference, "copy", null, options, default));
         var operation = Ok(await store.GetOperationAsync(copy.Id, options, default));
         var range = Ok(await store.ListRangesAsync(products.Reference, options, default)).Items[0];

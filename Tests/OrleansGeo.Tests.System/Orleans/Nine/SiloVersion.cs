@@ -7,4 +7,8 @@ internal sealed record SiloVersion(string Program, IReadOnlyDictionary<string, s
 {
     /// <summary>The version that these tests belong to.</summary>
     public static SiloVersion Current { get; } = new(GeoSiloProcess.Program, new Dictionary<string, string>());
+
+    /// <summary>Returns this version with one more environment variable.</summary>
+    public SiloVersion With(string name, string value) =>
+        this with { Environment = new Dictionary<string, string>(Environment) { [name] = value } };
 }

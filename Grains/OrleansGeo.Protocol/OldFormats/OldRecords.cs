@@ -3,13 +3,16 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The formats of databases and tables that builds before <see cref="ClusterVersion.Third"/> read and write. <b>They never change.</b> A
-/// newer property is stored by <see cref="DescriptorCodec"/>.
+/// Reads the records of databases and tables in the formats of cluster versions 1 and 2. Version 3 also wrote them for every record that
+/// they can hold. They are in old data and in old backups. <b>They never change.</b>
 /// </summary>
-internal static class ReleasedRecords
+internal static class OldRecords
 {
     public const byte NewestOfDatabase = WithLocalities;
     public const byte NewestOfTable = WithTags;
+
+    // The first cluster version that has the records of DescriptorCodec.
+    private const byte FirstWithDescriptors = 3;
 
     private const byte Version = 1;
 
@@ -31,15 +34,23 @@ internal static class ReleasedRecords
     // Tables with added columns that are nullable and have a default.
     private const byte WithAddedDefaults = 7;
 
-    // Tables with optional fields; see TableTags.
+    // Tables with optional fields; see OldTableFields.
     private const byte WithTags = 8;
 
-    /// <summary>Encodes a database.</summary>
-    public static byte[] Encode(long id, DatabaseSpec spec)
+    /// <summary>
+    /// Returns the bytes by which a node recognises a retry of the request to create a database. The first attempt may have run on a node
+    /// of the previous release, which takes the old record if that can hold the database.
+    /// </summary>
+    public static byte[] HashInputOf(DatabaseSpec spec)
     {
-        var format = spec.SuperRegions.IsEmpty ? Version : WithLocalities;
-        var writer = Begin(format);
-        writer.WriteInt64(id);
+        if (DescriptorCodec.VersionOf(spec) >= FirstWithDescriptors)
+        {
+            return SystemRecords.Encode(0, spec);
+        }
+
+        var (format, writer) = (spec.SuperRegions.IsEmpty ? Version : WithLocalities, new CodecWriter());
+        writer.WriteByte(format);
+        writer.WriteInt64(0);
         writer.WriteString(spec.Name);
         writer.WriteString(spec.PrimaryRegion);
         writer.WriteStrings(spec.Regions);
@@ -66,79 +77,6 @@ internal static class ReleasedRecords
         {
             SuperRegions = format >= WithLocalities ? reader.ReadList(StoreCodec.ReadSuperRegion) : [],
         };
-    }
-
-    /// <summary>Encodes a table.</summary>
-    public static byte[] Encode(TableInfo table)
-    {
-        var isSettled = table.Becomes is null && table.Partitions.All(static partition => partition.TakesRows);
-        var isPlain = isSettled && table.Spec.Failover.IsEmpty
-            && table.Partitions is [var one] && one == new TablePartition(table.Id, table.HomeRegion);
-        var hasIndexes = !table.Spec.Indexes.IsEmpty;
-        var hasTags = TableTags.HasAny(table);
-        var hasDefaults = hasTags || !table.AddedDefaults.IsEmpty;
-        var hasEarlier = hasDefaults || !table.Earlier.IsEmpty;
-        var hasHistory = hasEarlier || table.MinSchemaVersion > 0
-            || table.IndexStates.Any(static state => state.ReadableFrom > HlcTimestamp.Zero);
-        var isFull = hasIndexes || hasHistory;
-        var writer = Begin(
-            hasTags ? WithTags : hasDefaults ? WithAddedDefaults : hasEarlier ? WithEarlier : hasHistory ? WithHistory
-            : hasIndexes ? WithIndexes : isPlain ? Version : isSettled ? WithLocalities : BetweenLocalities);
-        writer.WriteInt64(table.Id);
-        writer.WriteString(table.Database);
-        writer.WriteString(table.Spec.Name);
-        writer.WriteUInt64((ulong)table.Spec.Columns.Length);
-        for (var i = 0; i < table.Spec.Columns.Length; i++)
-        {
-            writer.WriteInt32(table.ColumnIds[i]);
-            WriteColumn(writer, table.Spec.Columns[i]);
-        }
-
-        writer.WriteStrings(table.Spec.PrimaryKey);
-        StoreCodec.Write(writer, table.Spec.Locality);
-        writer.WriteByte(table.Spec.Survive is { } own ? (byte)own : (byte)0);
-        writer.WriteInt32(table.SchemaVersion);
-        writer.WriteString(table.HomeRegion);
-        writer.WriteByte((byte)table.EffectiveGoal);
-        if (!isPlain || isFull)
-        {
-            writer.WriteList(table.Partitions, StoreCodec.Write);
-            writer.WriteStrings(table.Spec.Failover);
-        }
-
-        if (!isSettled || isFull)
-        {
-            StoreCodec.WriteClosed(writer, table.Partitions);
-            writer.WriteOptional(table.Becomes, StoreCodec.Write);
-        }
-
-        if (isFull)
-        {
-            writer.WriteList(table.Spec.Indexes, StoreCodec.Write);
-            writer.WriteList(table.IndexStates, StoreCodec.Write);
-        }
-
-        if (hasHistory)
-        {
-            StoreCodec.WriteIndexHistory(writer, table);
-        }
-
-        if (hasEarlier)
-        {
-            writer.WriteList(table.Earlier, WriteEarlier);
-        }
-
-        if (hasDefaults)
-        {
-            writer.WriteBytes(RowCodec.Encode(table.AddedDefaults.AsSpan()));
-        }
-
-        if (hasTags)
-        {
-            TableTags.Write(writer, table);
-        }
-
-        return writer.ToArray();
     }
 
     /// <summary>Reads a table after its format.</summary>
@@ -186,35 +124,13 @@ internal static class ReleasedRecords
         info = format >= WithHistory ? StoreCodec.ReadIndexHistory(ref reader, info) : info;
         info = format >= WithEarlier ? info with { Earlier = reader.ReadList(ReadEarlier) } : info;
         info = format >= WithAddedDefaults ? info with { AddedDefaults = [.. RowCodec.Decode(reader.ReadBytes())] } : info;
-        return format >= WithTags ? TableTags.Read(ref reader, info) : info;
-    }
-
-    private static void WriteEarlier(CodecWriter writer, EarlierTable earlier)
-    {
-        writer.WriteBytes(Encode(earlier.Table));
-        writer.WriteTimestamp(earlier.LeftAt);
+        return format >= WithTags ? OldTableFields.Read(ref reader, info) : info;
     }
 
     private static EarlierTable ReadEarlier(ref CodecReader reader) =>
         new(SystemRecords.DecodeTable(reader.ReadBytes(), HlcTimestamp.Zero).Info, reader.ReadTimestamp());
 
-    private static void WriteColumn(CodecWriter writer, ColumnSpec column)
-    {
-        writer.WriteString(column.Name);
-        writer.WriteByte((byte)column.Type);
-        writer.WriteBool(column.Nullable);
-        writer.WriteDatum(column.Default ?? Datum.Null);
-        writer.WriteOptional(column.DefaultFunction);
-    }
-
     private static ColumnSpec ReadColumn(ref CodecReader reader) => new(
         reader.ReadString(), reader.ReadEnum<DatumType>("column type"), reader.ReadBool(),
         reader.ReadBool() ? RowCodec.ReadValue(ref reader) : null, reader.ReadOptionalString());
-
-    private static CodecWriter Begin(byte version)
-    {
-        var writer = new CodecWriter();
-        writer.WriteByte(version);
-        return writer;
-    }
 }
