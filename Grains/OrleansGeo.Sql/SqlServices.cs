@@ -91,7 +91,9 @@ internal sealed class SqlServices
         SessionQueries.AddTo(handlers, Core, Connections, _pids);
         var (resets, lookups) = (new PoolResets(this), new LookupBatches(this));
         handlers.AddPooled("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
-            (scope, request) => request.Batch.IsReset ? resets.RunAsync(scope, request) : lookups.RunAsync(scope, request),
+            (scope, request) => request.Batch.IsReset ? resets.RunAsync(scope, request)
+                : lookups.Take(scope, request) is { } lookup ? lookups.RunAsync(scope, request, lookup)
+                : new BatchRun(this, scope, request).RunAsync(),
             isAdmitted: static request => MayHaveLocks(request.Batch.Session)));
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
         handlers.AddPooled("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(

@@ -53,7 +53,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         var isReadCommitted = SessionSettings.IsReadCommitted(settings);
         block.State.ReadAt = isReadCommitted ? null : remote.ReadAt;
         var here = step with { Step = new(step.Step.Id, 0, step.Step.From, SqlStepEnd.None) };
-        var answer = await block.StepAsync(part, new(here, parts, MayLeave: false), refusal: null);
+        var answer = await new StepRun(sql, block, part, new(here, parts, MayLeave: false)).RunAsync(refusal: null);
         block.EndAdvisory();
         scope.Join([part]);
         scope.AddTimestamp(answer.ReadAt);

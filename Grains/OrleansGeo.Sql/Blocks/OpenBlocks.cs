@@ -25,10 +25,13 @@ internal sealed class OpenBlocks(SqlServices sql)
     private readonly RecentItems<Key, bool> _dropped = new(OpenTransactionQuota.OpenMax);
 
     /// <summary>Executes a step that another node has sent.</summary>
-    public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request) =>
-        scope.Ok(await (request.Step.MayOutlastCall ? StepBeyondCallAsync(scope, request)
+    public async Task<GeoResult<SqlStepAnswer>> AnswerAsync(RequestState scope, StepSqlBlock request)
+    {
+        var running = request.Step.MayOutlastCall ? StepBeyondCallAsync(scope, request)
             : request.Step.MayRunLong ? StepProlongedAsync(scope, request)
-            : StepAsync(scope, new(request, null, false))));
+            : StepAsync(scope, request);
+        return scope.Ok(await running);
+    }
 
     /// <inheritdoc cref="AnswerAsync"/>
     public Task<GeoResult<SqlStepAnswer>> AnswerWithReadsAsync(RequestState scope, StepSqlBlockWithReads request) => AnswerAsync(
@@ -63,25 +66,17 @@ internal sealed class OpenBlocks(SqlServices sql)
         return draft;
     }
 
-    /// <summary>Executes a step.</summary>
-    public ValueTask<SqlStepAnswer> StepAsync(RequestState scope, BlockStep blockStep)
+    /// <summary>Returns the transaction of a step once no earlier step runs in it; or the answer, if the step must not run.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(Entry? Entry, SqlStepAnswer? Answer)> AwaitTurnAsync(RequestState scope, StepSqlBlock request)
     {
-        var request = blockStep.Request;
         var (step, id) = (request.Step, KeyOf(request.Step.Id));
         var known = _registry.Find(id);
         var entry = known?.Database == request.Database ? known as Entry : null;
         if (request is { Statements.IsEmpty: true, Step.End: SqlStepEnd.Discard })
         {
-            if (entry is null)
-            {
-                _overtaken.Set(id, true);
-            }
-            else
-            {
-                _registry.Remove(entry);
-            }
-
-            return entry is { Block.Draft: not null } ? AwaitDraftAsync(entry) : Ended(null);
+            await DiscardAsync(id, entry);
+            return (null, Ended(null));
         }
 
         if (known is null && step.Number == 0 && !_overtaken.TryGet(id, out _))
@@ -90,7 +85,7 @@ internal sealed class OpenBlocks(SqlServices sql)
             entry.Block.OnUsed = entry.NoteUsed;
             if (_registry.TryAdd(scope, entry, step.CallerOpenMax) is { } refused)
             {
-                return Ended(refused);
+                return (null, Ended(refused));
             }
         }
 
@@ -102,23 +97,63 @@ internal sealed class OpenBlocks(SqlServices sql)
         // The connection must keep its handle. Otherwise a return to a savepoint would let it commit without its writes.
         if (entry is not { HasEnded: false } && _dropped.TryGet(id, out _))
         {
-            return new(s_lost with { Error = DatabaseUse.Dropped(request.Database) });
+            return (null, s_lost with { Error = DatabaseUse.Dropped(request.Database) });
         }
 
-        return entry is not null && step.Number >= entry.NextNumber ? RunAsync(scope, entry, blockStep) : new(s_lost);
+        if (entry is null || step.Number < entry.NextNumber)
+        {
+            return (null, s_lost);
+        }
+
+        // The connection has stopped waiting for an earlier step that still runs, or that arrives only now.
+        var next = entry.NextNumber = step.Number + 1;
+        await entry.InterruptAsync();
+        return entry is { HasEnded: false, Running: null } && entry.NextNumber == next ? (entry, null) : (null, s_lost);
+    }
+
+    /// <summary>Lets the next step run, or ends the transaction.</summary>
+    public void EndTurn(Entry entry, bool isOpen)
+    {
+        entry.Running = null;
+        if (entry.HasEnded)
+        {
+            entry.Block.End();
+        }
+        else if (isOpen)
+        {
+            _registry.NoteUsed(entry);
+        }
+        else
+        {
+            _registry.Remove(entry);
+        }
+
+        entry.NoteStepEnded();
     }
 
     private static Key KeyOf(ImmutableArray<byte> id) => new(ImmutableCollectionsMarshal.AsArray(id)!);
 
-    private static ValueTask<SqlStepAnswer> Ended(GeoError? error) => new(new SqlStepAnswer([], error, IsOpen: false));
+    private static SqlStepAnswer Ended(GeoError? error) => new([], error, IsOpen: false);
 
-    // After ROLLBACK, the next statement of the client must not meet an index that the draft has prepared.
-    private static async ValueTask<SqlStepAnswer> AwaitDraftAsync(Entry entry)
+    private async ValueTask DiscardAsync(Key id, Entry? entry)
     {
-        await entry.InterruptAsync();
-        await entry.Block.DraftEnded;
-        return await Ended(null);
+        if (entry is null)
+        {
+            _overtaken.Set(id, true);
+            return;
+        }
+
+        // After ROLLBACK, the next statement of the client must not meet an index that the draft has prepared.
+        _registry.Remove(entry);
+        if (entry.Block.Draft is not null)
+        {
+            await entry.InterruptAsync();
+            await entry.Block.DraftEnded;
+        }
     }
+
+    private ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request) =>
+        StepRun.RunInTurnAsync(sql, scope, new(request, Parts: null, MayLeave: false));
 
     // The block is a session of its own if its connection is in a process without a node.
     private WorkOrigin OriginOf(RequestState scope) =>
@@ -138,7 +173,7 @@ internal sealed class OpenBlocks(SqlServices sql)
         if (entry.LongStep?.Number != request.Step.Number)
         {
             var own = DefinitionRunner.BeyondRequest(sql.Core, scope);
-            entry.LongStep = (request.Step.Number, own, StepAsync(own, new(request, Parts: null, MayLeave: false)).AsTask());
+            entry.LongStep = (request.Step.Number, own, StepAsync(own, request).AsTask());
         }
 
         var ((_, part, running), call) = (entry.LongStep.Value, ++entry.LongCalls);
@@ -160,7 +195,7 @@ internal sealed class OpenBlocks(SqlServices sql)
     {
         var settings = request.Statements.FirstOrDefault()?.Connection?.Settings ?? SqlSession.NoSettings;
         scope.AllowProlonging(SessionSettings.StatementTimeoutOf(settings));
-        var running = StepAsync(scope, new(request, Parts: null, MayLeave: false)).AsTask();
+        var running = StepAsync(scope, request).AsTask();
         try
         {
             return await running.WaitAsync(scope.Remaining.Duration() / 2, sql.Core.Host.Time);
@@ -181,58 +216,14 @@ internal sealed class OpenBlocks(SqlServices sql)
     private async Task InterruptUnlessAskedAsync(Entry entry, int call, Task running)
     {
         await Task.Delay(s_longStepPatience, sql.Core.Host.Time);
-        await (entry.LongCalls == call && !running.IsCompleted ? entry.InterruptAsync() : Task.CompletedTask);
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<SqlStepAnswer> RunAsync(RequestState scope, Entry entry, BlockStep step)
-    {
-        // The connection has stopped waiting for an earlier step that still runs, or that arrives only now.
-        var next = entry.NextNumber = step.Request.Step.Number + 1;
-        await entry.InterruptAsync();
-        if (entry is not { HasEnded: false, Running: null } || entry.NextNumber != next)
+        if (entry.LongCalls == call && !running.IsCompleted)
         {
-            return s_lost;
-        }
-
-        var (answer, block) = (default(SqlStepAnswer), entry.Block);
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(scope.Cancellation);
-        (entry.Running, scope.Origin) = (cancellation, scope.Origin.IsConnection ? scope.Origin : entry.Origin);
-        try
-        {
-            var part = scope.Fork(cancellation.Token);
-            step = CommitSettings.Apply(block, step);
-            var full = step.Request.Statements.IsEmpty ? null : _registry.CheckGrowth(scope, entry);
-            answer = await block.StepAsync(part, step, full);
-            scope.Join([part]);
-
-            // A failed statement shows no rows, and its answer must not be replaced by an error of their removal.
-            scope.RowsToRemove = null;
-            return answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && _registry.IsDatabaseDropped(entry)
-                ? answer with { Error = DatabaseUse.Dropped(block.Database) }
-                : answer;
-        }
-        finally
-        {
-            entry.Running = null;
-            if (entry.HasEnded)
-            {
-                block.End();
-            }
-            else if (answer is { IsOpen: true })
-            {
-                _registry.NoteUsed(entry);
-            }
-            else
-            {
-                _registry.Remove(entry);
-            }
-
-            entry.NoteStepEnded();
+            await entry.InterruptAsync();
         }
     }
 
-    private sealed class Entry(OpenBlocks blocks, Key id, OpenBlock block, SqlStep first, IGatewayHost host)
+    /// <summary>A transaction with the state of its steps.</summary>
+    internal sealed class Entry(OpenBlocks blocks, Key id, OpenBlock block, SqlStep first, IGatewayHost host)
         : RegisteredTransaction(id, block.Database, first.Caller)
     {
         // The node of the connection may restart so quickly that it never seems lost.

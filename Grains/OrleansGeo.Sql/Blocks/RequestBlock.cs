@@ -266,7 +266,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         var step = new SqlStep([], Number: 1, _core.Host.Self.Id.Value, end) { MayOutlastCall = part is null && end == SqlStepEnd.None };
         var (own, sent) = (scope.Fork(time), new StepSqlBlock(Database, part is null ? [] : [request.Whole.Sql], step));
         var full = part is null ? null : registry.CheckGrowth(request.Scope, open);
-        var answer = await block.StepAsync(own, new(sent, part is null ? [] : [part], MayLeave: false), full);
+        var answer = await new StepRun(sql, block, own, new(sent, part is null ? [] : [part], MayLeave: false)).RunAsync(full);
         registry.NoteUsed(open);
         scope.Join([own]);
         scope.RowsToRemove = null;

@@ -15,23 +15,16 @@ internal sealed class LookupBatches(SqlServices sql)
 
     private readonly GatewayServices _core = sql.Core;
 
-    /// <summary>Executes any batch.</summary>
-    public ValueTask<GeoResult<SqlBatchAnswer>> RunAsync(RequestState scope, ExecuteSqlBatch request) =>
+    /// <summary>Returns the lookup that has sent a batch, if this node can execute it now; else null.</summary>
+    public LookupRun? Take(RequestState scope, ExecuteSqlBatch request) =>
         LookupRun.Take(scope, request) is { } run && ReferenceEquals(run.View, _core.View)
         && scope.Options.Link is { HasAdvisoryLocks: false, Ending: null } && _core.Homes.OfTables(run.Kept.Plan.Tables) is null
-            ? LookUpAsync(scope, request, run)
-            : new BatchRun(sql, scope, request).RunAsync();
+            ? run
+            : null;
 
-    private static SqlResult ResultOf(PartPlan plan, SqlEncodedRows rows, SqlWork work) => new(plan.Results[0].ForConnections, [])
-    {
-        Encoded = rows,
-        Command = plan.Queries[0].Command,
-        RowCount = rows.Messages.Length,
-        Work = work,
-    };
-
+    /// <summary>Executes that lookup.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<GeoResult<SqlBatchAnswer>> LookUpAsync(RequestState scope, ExecuteSqlBatch request, LookupRun run)
+    public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync(RequestState scope, ExecuteSqlBatch request, LookupRun run)
     {
         var (state, meter, plan) = (new SessionState(request.Batch.Session), new WorkMeter(_core, scope), run.Kept.Plan);
         if (SessionSettings.StatementTimeoutOf(state.Changed) is { } timeout && timeout < scope.Remaining)
@@ -87,4 +80,12 @@ internal sealed class LookupBatches(SqlServices sql)
         state.End(isCommitted: error is null);
         return BatchRun.Finish(scope, request.Batch, results.ToAnswer(state, _core.Host.Self.Id.Value));
     }
+
+    private static SqlResult ResultOf(PartPlan plan, SqlEncodedRows rows, SqlWork work) => new(plan.Results[0].ForConnections, [])
+    {
+        Encoded = rows,
+        Command = plan.Queries[0].Command,
+        RowCount = rows.Messages.Length,
+        Work = work,
+    };
 }

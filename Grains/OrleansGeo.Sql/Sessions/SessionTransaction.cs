@@ -371,7 +371,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         RequestHome home;
         try
         {
-            return (await sql.Blocks.StepAsync(part, first), handle);
+            return (await StepRun.RunInTurnAsync(sql, part, first), handle);
         }
         catch (RowsElsewhereException elsewhere)
         {
@@ -400,7 +400,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         _core.Router.Forget(home.Range, home.Node);
         sql.Discards.TryRepeat(home.Node, StepOf(there, [], SqlStepEnd.Discard));
         handle = handle with { Id = _core.RandomId() };
-        return (await sql.Blocks.StepAsync(part, LocalStepOf(StepOf(handle, queries, end), queries)), handle);
+        return (await StepRun.RunInTurnAsync(sql, part, LocalStepOf(StepOf(handle, queries, end), queries)), handle);
     }
 
     private bool LocksTables(SessionQuery query) =>
@@ -438,6 +438,6 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         });
 
     private ValueTask<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
-        node == _core.Host.Self.Id ? sql.Blocks.StepAsync(part, LocalStepOf(step, queries))
+        node == _core.Host.Self.Id ? StepRun.RunInTurnAsync(sql, part, LocalStepOf(step, queries))
         : Remote.SendAsync(part, node, step);
 }

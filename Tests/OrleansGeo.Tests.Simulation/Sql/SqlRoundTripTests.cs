@@ -67,7 +67,7 @@ public sealed class SqlRoundTripTests
     }
 
     [Fact]
-    [ShowsPlantedBug(OpenBlock.BugLocksCountAsReads, "the lost lock was not noticed")]
+    [ShowsPlantedBug(StepRun.BugLocksCountAsReads, "the lost lock was not noticed")]
     public void The_commit_of_a_block_that_has_only_locked_is_checked()
     {
         var far = _story.Begin(Europe, Serializable, "SELECT n FROM items WHERE id = 1 FOR UPDATE");
