@@ -66,6 +66,8 @@ internal sealed class PreparedQuery
         MayWait = nodes.Any(static node => node.Expressions().Any(static one => one.Contains(IsWait)));
         Needs = Executes ? PlanNeeds.Of(nodes) : StatementNeeds.None;
         _settings = query.Cursor is null && Needs == StatementNeeds.None && Routines.IsEmpty ? null : SettingsUsed.By(nodes);
+        IsOneCall = _settings is not null && _syntax is { Procedure: not null } or SelectSyntax { From: null, Items.Length: 1 }
+            && WaitsOnlyLast(nodes);
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         var values = options.Values ?? new(new() { Times = context.Times }, ParameterKnowledge.None);
@@ -123,8 +125,8 @@ internal sealed class PreparedQuery
     /// <summary>The settings on which its rows may depend.</summary>
     public SettingsUsed Settings => _settings ?? SettingsUsed.By(Plan.Descendants());
 
-    /// <summary>True if it only calls one function, so that all its other expressions are computed before that call.</summary>
-    public bool IsOneCall => _syntax is { Procedure: not null } or SelectSyntax { From: null, Items: [{ Expression: CallSyntax }] };
+    /// <summary>True if it only calls one routine or set_config, so that all its other expressions are computed before that call.</summary>
+    public bool IsOneCall { get; }
 
     /// <summary>The tables whose sequences the statement uses.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; }
@@ -255,6 +257,13 @@ internal sealed class PreparedQuery
 
         compiled.Run.BeginWithoutPauses(_context);
         return new(_compiled, compiled, flat);
+    }
+
+    private static bool WaitsOnlyLast(List<PlanNode> nodes)
+    {
+        static bool Waits(Expression tree) => tree.Contains(static node => node is WaitingCall);
+        return nodes.SelectMany(static node => node.Expressions()).Where(Waits).ToList() is [WaitingCall only] && !only.Children.Any(Waits)
+            && nodes.Count(static node => node is ProjectNode) <= 1;
     }
 
     private static bool IsWait(Expression expression) =>

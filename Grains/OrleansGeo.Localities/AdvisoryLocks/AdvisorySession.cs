@@ -81,6 +81,15 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
     public void DelayReleases(Task work) =>
         _beforeRelease = PlantedBug.Is(BugReleasesBeforeDraft) ? _beforeRelease : Task.WhenAll(_beforeRelease, work);
 
+    /// <summary>Undoes the locks and releases of the running statement, which will be sent again.</summary>
+    public void TakeBackStatement()
+    {
+        foreach (var (_, hold, count, level) in Enumerable.Reverse(_before))
+        {
+            (hold.Count, hold.TransactionLevel) = (count, level);
+        }
+    }
+
     /// <summary>Ends the running statement, and releases the locks that are no longer used.</summary>
     /// <param name="keepsLocks">False if its client cannot know which locks it has taken.</param>
     public Task EndStatementAsync(bool keepsLocks)

@@ -89,8 +89,12 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
             }
 
             scope.SetRemaining(mayWaitLong ? remaining : scope.Remaining);
-            var keepsLocks = !outcomes.Results.IsEmpty || (outcomes.Restart is null && KeepsLocks(outcomes.Error, isHere));
-            await AwaitAsync(session.EndStatementAsync(keepsLocks));
+            if (outcomes is { Restart: not null, Results.IsEmpty: true })
+            {
+                session.TakeBackStatement();
+            }
+
+            await AwaitAsync(session.EndStatementAsync(keepsLocks: !outcomes.Results.IsEmpty || KeepsLocks(outcomes.Error, isHere)));
         }
 
         // The client must learn the outcome of its writes. Its connection ends after that.

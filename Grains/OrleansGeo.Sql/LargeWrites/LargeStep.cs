@@ -22,6 +22,9 @@ internal sealed class LargeStep(
     private readonly RequestState _scope = request.Scope;
     private string _unused = "";
 
+    /// <summary>True once rows may have left the memory of the transaction. Only a savepoint can return to the state before that.</summary>
+    public bool HasStoredRows { get; private set; }
+
     public async Task<SqlResult> RunAsync(SqlLargeWrite large)
     {
         if (!LargeWriteRules.MayApply(request.Whole.Sql, request.Part))
@@ -36,10 +39,16 @@ internal sealed class LargeStep(
         }
 
         _unused = large.Unused;
-        var isOrdinary = large.IsOptional ? !await IsWorthClosingAsync() : !large.IsOfCopy && await TryMakeRoomAsync();
+        var isOrdinary = (large.IsOptional && !await IsWorthClosingAsync())
+            || (large is { IsOptional: false, IsOfCopy: false } && await TryMakeRoomAsync());
         try
         {
-            return (isOrdinary ? await TryOrdinaryAsync() : null) ?? await RunInChunksAsync(large);
+            if (isOrdinary && await TryOrdinaryAsync() is { } result)
+            {
+                return result;
+            }
+
+            return await RunInChunksAsync(large);
         }
         catch (StoreFailedException failure) when (GatewayServices.IsOutdated(failure.Error))
         {
@@ -51,7 +60,7 @@ internal sealed class LargeStep(
     {
         var draft = await block.DraftAsync(_scope);
         var plan = await HoldAsync(draft);
-        block.HasTriedToChange = true;
+        (block.HasTriedToChange, HasStoredRows) = (true, true);
         var copy = large.IsOfCopy ? block.Copy = OpenCopy.Continue(block.Copy, large, request, sql.Core.Host.Time) : null;
         var result = await new LargeWrite(sql, block, draft, request) { Copy = copy }.RunAsync(plan, _unused);
         block.Copy = large.HasMore ? copy : null;
@@ -110,7 +119,7 @@ internal sealed class LargeStep(
             && (fences.IsEmpty || await sql.Core.TableUsers.AwaitNoneAsync(_scope.Fork(s_optionalWait), fences, holder: null) is null);
     }
 
-    private async Task<bool> TryMakeRoomAsync() => block.State.Limits.IsHalfUsedBy(block.State.Writes)
+    private async Task<bool> TryMakeRoomAsync() => HasStoredRows = block.State.Limits.IsHalfUsedBy(block.State.Writes)
         && await new PrivateTables(sql, block, await block.DraftAsync(_scope), _scope).MakeRoomAsync();
 
     private async Task<SqlResult?> TryOrdinaryAsync()

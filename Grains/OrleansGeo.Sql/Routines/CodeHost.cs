@@ -68,7 +68,8 @@ internal sealed class CodeHost : ICodeHost
             throw new SqlException(SqlStates.TooComplex, $"functions call each other more than {DepthMax} levels deep");
         }
 
-        var outside = routine.Routine.Syntax.SearchPath is { } path ? host.Session.BeginPath(path) : (SessionMark?)null;
+        var outside = host.Session.BeginFunction(routine.Routine.Syntax);
+        host.FollowMessageLevel();
         try
         {
             return await RoutineRunner.CallAsync(routine, arguments, host);
@@ -81,7 +82,8 @@ internal sealed class CodeHost : ICodeHost
         {
             if (outside is { } mark)
             {
-                host.Session.EndPath(mark);
+                host.Session.EndFunction(routine.Routine.Syntax, mark);
+                host.FollowMessageLevel();
             }
         }
     }
@@ -105,6 +107,12 @@ internal sealed class CodeHost : ICodeHost
             catch (Exception error) when (!isWhole && inner.Plan is not null && CodeException.Of(error) is not null)
             {
                 failure = error;
+            }
+
+            // PostgreSQL would make the change for each row when that is fetched.
+            if (!isWhole && inner.HasChangedSettings)
+            {
+                throw SqlException.Unsupported("a change of a setting by the query of a FOR or OPEN");
             }
 
             cursor.Open(inner, scrolls, failure);
@@ -200,10 +208,15 @@ internal sealed class CodeHost : ICodeHost
         }
     }
 
+    private void FollowMessageLevel()
+    {
+        var level = Session.MessageLevel;
+        (State.DropsNotices, State.DropsWarnings) = (level is "warning" or "error", level == "error");
+    }
+
     private SystemView FollowStatement()
     {
-        var level = Session.Mark.Changes.LastOrDefault(static one => one.Name == SessionSettings.MessageLevel)?.Value;
-        (State.DropsNotices, State.DropsWarnings) = (level is "warning" or "error", level == "error");
+        FollowMessageLevel();
         return _site.Stack.View = _site.Block?.Draft?.View ?? _site.Sql.Core.View;
     }
 

@@ -38,6 +38,13 @@ internal static class CodeNeeds
         return NeedsOf(effects) & ~StatementNeeds.ChangesSchema;
     }
 
+    /// <summary>Returns the needs that the words of a query or write suggest, for a node that cannot bind it.</summary>
+    public static StatementNeeds OfUnbound(string text)
+    {
+        var effects = CodeOutline.Of(text).Effects;
+        return NeedsOf(effects & OfTriggers) | (effects.HasFlag(CodeEffects.ChangesSettings) ? StatementNeeds.ChangesSettings : default);
+    }
+
     private static StatementNeeds NeedsOf(CodeEffects effects)
     {
         return If(CodeEffects.ReadsCurrentValues, StatementNeeds.CurrentValues)

@@ -58,6 +58,10 @@ internal sealed class DoRun : ICallSite
         {
             return session.AddTo(stack.Finish(await CallAsync(stack), request.Scope.Whole));
         }
+        catch (Exception failure) when (session.HasSetSequence && StatementRestart.HasNeeds(failure))
+        {
+            throw new StoreFailedException(StatementRestart.RefusalAfter("setval"));
+        }
         catch (Exception failure) when (stack.WithMessages(failure, request.Whole.Sql.Connection) is { } told)
         {
             throw new StoreFailedException(told);

@@ -26,6 +26,8 @@ internal sealed class InnerStatement(CodeHost caller, CodeStatement statement) :
     /// <summary>Null until a run of a query or write has begun.</summary>
     public PartPlan? Plan { get; private set; }
 
+    public bool HasChangedSettings => caller.Site.Stack.Session.Mark.Changes != _session.Changes;
+
     /// <summary>Its columns; null if it returns no rows.</summary>
     public RecordShape? Shape => Plan?.Queries[0] is not { ReturnsRows: true } query ? null
         : new([.. query.Columns.Select(static column => new RecordField(column.Name, column.Type))]);

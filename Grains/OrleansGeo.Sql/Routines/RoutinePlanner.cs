@@ -95,8 +95,22 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private string? CommentOf(SqlRoutine? routine) => routine is null ? null
         : SpecsOf(StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name)).First(one => one.Id == routine.Id).Comment;
 
+    private void CheckSettings(RoutineSyntax routine)
+    {
+        foreach (var (name, value) in routine.Settings)
+        {
+            SessionContext.CheckMayChange(name, isInCode: true);
+            SessionSettings.Read(name, value);
+            if (catalog.Version < ClusterVersion.Fourth)
+            {
+                throw new SqlException(SqlStates.WrongObjectState, $"SET {name} for a function needs the newest build on all nodes");
+            }
+        }
+    }
+
     private void Put(string schema, RoutineSyntax routine, int? id, string? comment)
     {
+        CheckSettings(routine);
         var name = StoredRoutines.NameOf(schema, routine.Name);
         RefuseChangeOfIndexed(name, id, RoutinePrinter.Print(routine, schema: null));
         var others = SpecsOf(name).RemoveAll(one => one.Id == id);

@@ -30,8 +30,10 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
 
     private BlockDefinition? _definition;
     private ImmutableArray<AuditName> _changesWithin = [];
-    private bool _hasExecuted;
-    private bool _hasStoredRows;
+    private LargeStep? _large;
+    private bool _hasStoredRowsWithin;
+
+    private bool HasStoredRows => _hasStoredRowsWithin || _large is { HasStoredRows: true };
 
     private RowFollower Follower => block.Locks.Transaction.Follower;
 
@@ -75,7 +77,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<(SqlResult? Result, GeoError? Error)> RunAsync(ScriptPart? parsed)
     {
-        KeptResult? kept = null;
+        var (kept, before) = (default(KeptResult), block.State.Mark);
         try
         {
             var part = parsed ?? (await Sql.Scripts.ParseAsync(scope, text.Text, isPart: true))[0];
@@ -112,8 +114,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
         catch (Exception failure) when (SqlErrors.OfFailure(failure, text.Text) is { } error)
         {
             kept?.Dispose();
-            WillRunAgain |= StatementRestart.Of(error) is { Large: null };
-            return (null, error);
+            return (null, Began is null && StatementRestart.HasNeeds(failure) ? PrepareRestart(error, before) : error);
         }
     }
 
@@ -123,7 +124,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
     {
         var (result, error) = await inner.RunInCodeAsync(part);
         _changesWithin = _changesWithin.AddRange(inner.Changes);
-        _hasStoredRows |= inner._hasStoredRows;
+        _hasStoredRowsWithin |= inner.HasStoredRows;
         return result ?? throw new StoreFailedException(error!);
     }
 
@@ -209,7 +210,6 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
 
         try
         {
-            _hasExecuted = true;
             Follower.IsAllowed = plan is { UpdatesOneRow: true, ShowsOnlyCount: true } && block.Snapshot.Queries is null
                 && (!request.Part.IsWithinStatement || PlantedBug.Is(BugFollowsInFunction));
             var result = await RunOperatorsAsync(run);
@@ -241,31 +241,29 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
         return RunAsync(part);
     }
 
-    // A DO and a CREATE TABLE … AS consist of several statements. To restart one, the transaction returns to the state before it.
-    private async Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    // The reads stay, so the transaction keeps its timestamp.
+    private GeoError PrepareRestart(GeoError error, WriteMark before)
     {
-        var before = block.State.Mark;
-        _definition = new(Sql, block, request);
-        try
+        if (HasStoredRows)
         {
-            return await (statement switch
-            {
-                DoStatement code => DoRun.RunAsync(Sql, this, request, code),
-                CreateTableAsStatement create => new TableFromQuery(Sql, request, create).RunAsync(_definition, RunWithinDefinitionAsync),
-                _ => _definition.RunAsync(statement),
-            });
+            return StatementRestart.RefusalAfter("a large write");
         }
-        catch (StoreFailedException failure) when (request.Part.Inner is null && StatementRestart.Of(failure.Error) is { Large: null })
-        {
-            if (_hasStoredRows)
-            {
-                throw new StoreFailedException(StatementRestart.AsFinal(failure.Error));
-            }
 
-            block.State.ReturnTo(before);
-            block.Draft?.UpdateTransaction();
-            throw;
-        }
+        block.State.ReturnTo(before);
+        block.Draft?.UpdateTransaction();
+        WillRunAgain = true;
+        return error;
+    }
+
+    private Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    {
+        _definition = new(Sql, block, request);
+        return statement switch
+        {
+            DoStatement code => DoRun.RunAsync(Sql, this, request, code),
+            CreateTableAsStatement create => new TableFromQuery(Sql, request, create).RunAsync(_definition, RunWithinDefinitionAsync),
+            _ => _definition.RunAsync(statement),
+        };
     }
 
     // Its step has the time for a large write already.
@@ -290,8 +288,8 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
 
     private Task<SqlResult> RunLargeAsync(PartRequest request, SqlLargeWrite large)
     {
-        _hasStoredRows = true;
-        return new LargeStep(Sql, block, request, RunOrdinaryAsync).RunAsync(large);
+        _large = new(Sql, block, request, RunOrdinaryAsync);
+        return _large.RunAsync(large);
 
         ValueTask<SqlResult> RunOrdinaryAsync(PartRequest again, string unused)
         {
@@ -369,10 +367,10 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
             }
 
             // The statement will run again. Two blocks that still used its tables would wait for each other when they close them.
-            if (AsksForLargeWrite(request, error) || (_hasExecuted && StatementRestart.Of(error) is { Large: null }))
+            if (AsksForLargeWrite(request, error))
             {
                 block.Snapshot.Queries?.Statement?.ForgetAll();
-                var conflict = await RestartStatementAsync();
+                var conflict = await block.Locks.Transaction.RestartStatementAsync(scope);
                 block.State.Tables.KeepFirst(tables);
                 WillRunAgain = conflict is null && Large is null && _definition is null;
                 throw new StoreFailedException(conflict ?? error);
@@ -419,12 +417,6 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
         }
 
         scope.UseTablesOf(block.State);
-        var error = await RestartStatementAsync();
-        return error is not null && SqlTransaction.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
-    }
-
-    private async ValueTask<GeoError?> RestartStatementAsync()
-    {
         var error = await block.Locks.Transaction.RestartStatementAsync(scope);
         if (!_changesWithin.IsEmpty)
         {
@@ -432,7 +424,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
             block.Draft?.UpdateTransaction();
         }
 
-        return error;
+        return error is not null && SqlTransaction.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
     }
 
     private bool IsCurrent(TableInfo table) => scope.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;

@@ -205,6 +205,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         {
             throw new StoreFailedException(LargeWriteRules.WithUnused(failure.Error, run));
         }
+        catch (Exception failure) when (_session is { HasSetSequence: true } && StatementRestart.HasNeeds(failure))
+        {
+            throw new StoreFailedException(StatementRestart.RefusalAfter("setval"));
+        }
         catch (Exception failure) when (ResultBytes <= ResultBytesMax && _routines?.WithMessages(failure) is { } told)
         {
             throw new StoreFailedException(Numbered(told, position) ?? told);
@@ -273,6 +277,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var cursor = run.Request.Part.Inner?.Cursor?.Rows;
         var sink = new StoreSink(run, _thread, _transaction, this);
         var before = _routines is not null || query.Needs.HasFlag(StatementNeeds.ChangesSettings) ? Session.Mark : (SessionMark?)null;
+        Stack?.Session.HasSetSequence |= query.SetsSequences;
         _routines?.Sink = sink;
         _routines?.Triggers = run.Prepared.Plan.FiresTriggers ? new(run, query, _routines) : null;
         await foreach (var batch in query.RunAsync(this, sink, this))

@@ -39,6 +39,14 @@ internal sealed class SessionContext : IDisposable
     /// <summary>The values that the code has taken from sequences, or null. No rollback changes them.</summary>
     public SqlSequenceValues? Taken { get; private set; }
 
+    /// <summary>True after a setval. A restart of the statement would compute it from the value that it has set.</summary>
+    public bool HasSetSequence { get; set; }
+
+    /// <summary>The value of client_min_messages if the statement or its code has changed it; else null.</summary>
+    public string? MessageLevel => ReferenceEquals(Settings, _request.Settings) || !Differs(_request.Settings, SessionSettings.MessageLevel)
+        ? null
+        : Settings.GetValueOrDefault(SessionSettings.MessageLevel);
+
     /// <summary>The connection with the present settings. A request of REST has one only while it has settings.</summary>
     public SqlConnection? Connection
     {
@@ -60,6 +68,17 @@ internal sealed class SessionContext : IDisposable
     public static Settings Apply(Settings settings, ImmutableArray<SqlSettingChange> changes) =>
         settings.SetItems(changes.Select(static one => KeyValuePair.Create(one.Name, one.Value)));
 
+    /// <summary>Refuses a setting that chooses the mode of a transaction, or the encoding of rows that may already be computed.</summary>
+    /// <exception cref="SqlException">The setting cannot be changed here.</exception>
+    public static void CheckMayChange(string name, bool isInCode)
+    {
+        if ((isInCode && name is SessionSettings.DefaultIsolation or SessionSettings.DefaultReadOnly or ClientEncoding.Setting)
+            || name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels)
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, $"only a SET that the client sends can change {name}");
+        }
+    }
+
     public void NoteTaken(SqlSequenceValue value) => Taken = (Taken ?? SqlSequenceValues.None).Then(value);
 
     public void NoteTaken(SqlSequenceValues? values) => Taken = values is null ? Taken : Taken?.Then(values) ?? values;
@@ -68,8 +87,13 @@ internal sealed class SessionContext : IDisposable
     /// <exception cref="SqlException">The setting cannot be changed here, or cannot have the value.</exception>
     public string Set(string name, string given, bool isLocal, bool isInCode)
     {
-        CheckMayChange(name, isInCode);
-        var value = SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given)!;
+        if (_request.Part.Cursor is not null)
+        {
+            throw SqlException.Unsupported("a change of a setting by the query of a cursor");
+        }
+
+        CheckMayChange(name, isInCode || _request.Whole.Sql.Connection is null);
+        var value = Read(name, given);
         var settings = Settings.SetItem(name, value);
         if (settings.Count > SessionSettings.CountMax)
         {
@@ -81,45 +105,50 @@ internal sealed class SessionContext : IDisposable
         return value;
     }
 
-    /// <summary>Gives a function its own search path. Returns the argument for <see cref="EndPath"/>.</summary>
-    public SessionMark BeginPath(string path)
+    /// <summary>Applies the SET options of a function. Returns the argument for <see cref="EndFunction"/>; null if it has none.</summary>
+    public SessionMark? BeginFunction(RoutineSyntax function)
     {
-        var before = Mark;
-        Mark = before with { Settings = Settings.SetItem(SearchPath.Setting, path) };
+        if (function is { SearchPath: null, Settings.IsEmpty: true })
+        {
+            return null;
+        }
+
+        var (before, settings) = (Mark, function.SearchPath is { } path ? Settings.SetItem(SearchPath.Setting, path) : Settings);
+        foreach (var (name, given) in function.Settings)
+        {
+            settings = settings.SetItem(name, Read(name, given));
+        }
+
+        MoveTo(before with { Settings = settings }, mayAffectStatement: !function.Settings.IsEmpty);
         return before;
     }
 
-    /// <summary>Restores the path when that function returns. As in PostgreSQL, only a SET without LOCAL outlasts it.</summary>
-    public void EndPath(SessionMark before)
+    /// <summary>Restores those settings when the function returns. As in PostgreSQL, only a SET without LOCAL outlasts it.</summary>
+    public void EndFunction(RoutineSyntax function, SessionMark before)
     {
         if (Mark.Changes == before.Changes)
         {
-            Mark = before;
+            MoveTo(before, mayAffectStatement: !function.Settings.IsEmpty);
             return;
         }
 
-        static bool IsPath(SqlSettingChange change) => change.Name == SearchPath.Setting;
-        var lasting = Mark.Changes.FirstOrDefault(one => IsPath(one) && !one.IsLocal);
-        var isNew = lasting is not null && !before.Changes.Contains(lasting, ReferenceEqualityComparer.Instance);
-        var path = isNew ? lasting!.Value : before.Settings.GetValueOrDefault(SearchPath.Setting);
-        Mark = new(
-            path is null ? Settings.Remove(SearchPath.Setting) : Settings.SetItem(SearchPath.Setting, path),
-            Mark.Changes.RemoveAll(IsPath).AddRange(isNew ? [lasting!] : before.Changes.Where(IsPath)));
+        var (settings, changes) = Mark;
+        var names = function.Settings.Select(static one => one.Name);
+        foreach (var name in function.SearchPath is null ? names : names.Append(SearchPath.Setting))
+        {
+            var lasting = changes.FirstOrDefault(one => one.Name == name && !one.IsLocal);
+            var isNew = lasting is not null && !before.Changes.Contains(lasting, ReferenceEqualityComparer.Instance);
+            var value = isNew ? lasting!.Value : before.Settings.GetValueOrDefault(name);
+            settings = value is null ? settings.Remove(name) : settings.SetItem(name, value);
+            var kept = isNew ? [lasting!] : before.Changes.Where(one => one.Name == name);
+            changes = changes.RemoveAll(one => one.Name == name).AddRange(kept);
+        }
+
+        MoveTo(new(settings, changes), mayAffectStatement: true);
     }
 
     /// <summary>Undoes the changes of settings since a moment.</summary>
-    public void ReturnTo(SessionMark mark)
-    {
-        var hasChanged = mark.Changes != Mark.Changes;
-        Mark = mark;
-        if (hasChanged)
-        {
-            _prepared.Context.Times = SessionTimes.Of(Settings);
-            _holder?.Timeout = Differs(_request.Settings, SessionSettings.LockTimeout)
-                ? SessionSettings.DurationOf(Settings, SessionSettings.LockTimeout)
-                : _lockTimeout;
-        }
-    }
+    public void ReturnTo(SessionMark mark) => MoveTo(mark, mayAffectStatement: mark.Changes != Mark.Changes);
 
     /// <summary>
     /// Refuses a query whose own expressions depend on a setting that it has changed. PostgreSQL computes them row by row, between the
@@ -178,22 +207,20 @@ internal sealed class SessionContext : IDisposable
     private bool Differs(Settings earlier, string name) =>
         SessionSettings.ValueOf(earlier, name) != SessionSettings.ValueOf(Settings, name);
 
-    private void CheckMayChange(string name, bool isInCode)
+    private void MoveTo(SessionMark mark, bool mayAffectStatement)
     {
-        if (_request.Part.Cursor is not null)
+        Mark = mark;
+        if (mayAffectStatement)
         {
-            throw SqlException.Unsupported("a change of a setting by the query of a cursor");
-        }
-
-        // The other statements of the code would continue in another mode, or their rows in another encoding.
-        var needsOwnStatement = name is SessionSettings.DefaultIsolation or SessionSettings.DefaultReadOnly or ClientEncoding.Setting
-            && (isInCode || _request.Whole.Sql.Connection is null);
-        if (needsOwnStatement
-            || name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels)
-        {
-            throw new SqlException(SqlStates.FeatureNotSupported, $"only a SET that the client sends can change {name}");
+            _prepared.Context.Times = SessionTimes.Of(Settings);
+            _holder?.Timeout = Differs(_request.Settings, SessionSettings.LockTimeout)
+                ? SessionSettings.DurationOf(Settings, SessionSettings.LockTimeout)
+                : _lockTimeout;
         }
     }
+
+    private string Read(string name, string given) =>
+        SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given)!;
 
     // A value may name only the form or only the order. The options of the connection are not known here.
     private string WholeDateStyle(string given)

@@ -37,8 +37,12 @@ internal sealed record StatementRestart(StatementNeeds Needs, SqlLargeWrite? Lar
     /// <summary>Adds <see cref="SqlLargeWrite.Unused"/> to such an error.</summary>
     public static GeoError WithUnused(GeoError error, string unused) => SqlErrors.With(error, UnusedFact, unused);
 
-    /// <summary>Returns the error as a plain refusal, for a statement whose effects cannot be undone.</summary>
-    public static GeoError AsFinal(GeoError error) => error with { Facts = error.Facts?.Remove(NeedsFact) };
+    /// <summary>Returns the error for a statement that would have to restart after an effect that cannot be undone.</summary>
+    public static GeoError RefusalAfter(string effect) => SqlErrors.Of(
+        SqlException.Unsupported($"after {effect}, DDL, currval, an advisory lock or a temporary table that only EXECUTE reveals"), "");
+
+    /// <summary>True if an exception asks for a restart with further needs.</summary>
+    public static bool HasNeeds(Exception failure) => Of((failure as StoreFailedException)?.Error) is { Large: null };
 
     /// <summary>Returns null unless an error asks for a restart.</summary>
     public static StatementRestart? Of(GeoError? error) => error?.Facts switch

@@ -115,6 +115,14 @@ internal static class StatementRunner
 
         StepErrors.Require(request.RefusalOf(plan));
         RequireNeeds(request, plan.Needs);
+
+        // The session of a statement from another node may have been unable to bind it.
+        if (request is { Granted: null, Part.Inner: null, Whole.Sql.Connection.CurrentValues: null }
+            && plan.Queries is [{ Needs: var own }] && own.HasFlag(StatementNeeds.CurrentValues))
+        {
+            throw CurrentValues.Restart();
+        }
+
         return prepared;
     }
 

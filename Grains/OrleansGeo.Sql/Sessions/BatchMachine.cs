@@ -148,7 +148,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         };
         _at.Query = new(
             _at.Index, Start: 0, text with { Parameters = arguments, Connection = connection },
-            State.IsReadOnly ? part with { IsReadOnly = true } : part);
+            State.IsReadOnly ? part with { IsReadOnly = true } : part)
+        {
+            Arguments = _at.Arguments,
+        };
     }
 
     /// <summary>Takes the query that computes the arguments of an EXECUTE.</summary>
@@ -252,6 +255,13 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             return batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge();
         }
 
+        // The form of its data depends on the settings that the earlier statements leave.
+        var data = _at.IsFirstOfCommand ? _at.Command.CopyData : null;
+        if (data is null && _queued.Count > 0 && _at.Statement is QueryStatement { Copy.IsFrom: true })
+        {
+            return Run(CommitCause.None);
+        }
+
         State.CheckOptimistic();
         var query = _at.Query ??= new(_at.Index, _at.Start, TextOf(_at.Text), State.IsReadOnly ? part with { IsReadOnly = true } : part);
         if (query.Writes && !_at.IsAdmitted)
@@ -261,9 +271,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
 
         if (_at.Statement is QueryStatement { Copy.IsFrom: true })
         {
-            if (_at.Command.CopyData is not { } data || !_at.IsFirstOfCommand)
+            if (data is null)
             {
-                return _queued.Count > 0 ? Run(CommitCause.None) : new SessionAction.DescribeCopy(query);
+                return new SessionAction.DescribeCopy(query);
             }
 
             query = query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { CopyData = data } } };

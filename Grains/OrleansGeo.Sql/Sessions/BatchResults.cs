@@ -46,7 +46,12 @@ internal sealed class BatchResults(SqlBatch batch)
     {
         for (var i = 0; i < Math.Min(queries.Length, results.Length); i++)
         {
-            Add(queries[i].Command, ParserNotices.AddTo(results[i], queries[i].Part.Statements[0]), queries[i].Sql.Connection!.Settings);
+            var result = queries[i].Arguments is not { } earlier ? results[i] : results[i] with
+            {
+                Notices = earlier.Notices.AddRange(results[i].Notices),
+                Warnings = earlier.Warnings.AddRange(results[i].Warnings),
+            };
+            Add(queries[i].Command, ParserNotices.AddTo(result, queries[i].Part.Statements[0]), queries[i].Sql.Connection!.Settings);
         }
 
         if (error is null)

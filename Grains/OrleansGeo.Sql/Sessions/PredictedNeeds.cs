@@ -17,10 +17,7 @@ internal static class PredictedNeeds
         {
             var (_, _, text, part) = queries[i];
             var request = new PartRequest(scope.Fork(), new(database, text, ReadBound.Strong), part, RequestName.None);
-
-            // Only the node of the transaction knows the functions that its own DDL has created.
-            var needs = await TryFindAsync(sql, request)
-                ?? (hasDraft && part.CallsRoutines ? ~StatementNeeds.None : StatementNeeds.None);
+            var needs = await FindAsync(sql, request, hasDraft);
             if ((needs & ~PartRequest.GrantedTo(part, text.Connection!, isLast: i == queries.Length - 1)) != StatementNeeds.None)
             {
                 return new(needs) { Skipped = i };
@@ -30,21 +27,41 @@ internal static class PredictedNeeds
         return null;
     }
 
-    private static async ValueTask<StatementNeeds?> TryFindAsync(SqlServices sql, PartRequest request)
+    private static async ValueTask<StatementNeeds> FindAsync(SqlServices sql, PartRequest request, bool hasDraft)
     {
-        switch (request.Part.Statements[0])
+        // Only the node of the transaction knows the functions that its own DDL has created or replaced.
+        var (statement, text) = (request.Part.Statements[0], request.Whole.Sql);
+        if (hasDraft && request.Part.CallsRoutines && statement is not DoStatement)
         {
-            case DoStatement code:
-                var catalog = StoreCatalog.OfNames(sql.Core.View, request.Whole.Database, request.Whole.Sql.Connection);
+            return ~StatementNeeds.None;
+        }
+
+        try
+        {
+            if (statement is DoStatement code)
+            {
+                var catalog = StoreCatalog.OfNames(sql.Core.View, request.Whole.Database, text.Connection);
                 return await sql.Planning.RunAsync(request.Scope, () => CodeNeeds.Of(code, catalog));
-            case CreateTableAsStatement create:
-                return await sql.Preparer.TryFindNeedsAsync(request with { Part = new(0, [create.Query]) });
+            }
+
+            if (Script.QueryOf(statement) is not { } query)
+            {
+                return StatementNeeds.None;
+            }
 
             // No plan is kept for a long text, and planning it twice may take longer than the round trip.
-            case QueryStatement or ExplainStatement when request.Part.Length <= KeptScripts.CharsMax:
-                return await sql.Preparer.TryFindNeedsAsync(request);
-            default:
-                return null;
+            request = statement is CreateTableAsStatement ? request with { Part = new(0, [query]) } : request;
+            if (request.Part.Length <= KeptScripts.CharsMax && await sql.Preparer.TryFindNeedsAsync(request) is { } needs)
+            {
+                return needs;
+            }
+
+            return await sql.Planning.RunAsync(request.Scope, () => CodeNeeds.OfUnbound(text.Text));
+        }
+        catch (Exception failure) when (failure is SqlException or StoreFailedException)
+        {
+            // The step reports that the request has ended.
+            return StatementNeeds.None;
         }
     }
 }

@@ -19,6 +19,9 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
     /// <summary>True if it computes the arguments of an EXECUTE. The client does not get its result.</summary>
     public bool IsOfArguments { get; init; }
 
+    /// <summary>The result of that query, whose messages belong to this one; else null.</summary>
+    public SqlResult? Arguments { get; init; }
+
     public bool Writes =>
         Part.FirstWritten is not null
         || Part.Statements[0] is DefinitionStatement { Changes: true } or SessionStatement.LockTable { IsShared: false };

@@ -24,7 +24,7 @@ internal static class CurrentValues
 
         if (ofSession is null)
         {
-            throw StatementRestart.For(StatementNeeds.CurrentValues, "currval and lastval need a connection to the SQL port of a node");
+            throw Restart();
         }
 
         if (found is null && known.IsIncomplete)
@@ -36,7 +36,11 @@ internal static class CurrentValues
         throw new SqlException(SqlStates.WrongObjectState, $"{subject} is not yet defined in this session");
     }
 
-    /// <summary>Returns the same from some values; null if they lack it.</summary>
+    /// <summary>Returns the exception for a statement that was sent without the values of its session.</summary>
+    public static StoreFailedException Restart() =>
+        StatementRestart.For(StatementNeeds.CurrentValues, "currval and lastval need a connection to the SQL port of a node");
+
+    /// <summary>Returns the result of <see cref="Find"/> from some values; null if they lack it.</summary>
     public static SqlSequenceValue? In(SqlSequenceValues values, TableInfo? table, int column) =>
         table is null ? values.Items.FirstOrDefault(static one => one.IsLast) : values.Find(table.Identity, table.ColumnIds[column]);
 

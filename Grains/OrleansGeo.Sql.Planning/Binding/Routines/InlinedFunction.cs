@@ -56,7 +56,7 @@ internal sealed class InlinedFunction
     private static InlinedFunction? TryParse(BoundRoutine target)
     {
         var syntax = target.Routine.Syntax;
-        if (syntax is not { Language: RoutineSyntax.Sql, ReturnsSet: false, SearchPath: null }
+        if (syntax is not { Language: RoutineSyntax.Sql, ReturnsSet: false, SearchPath: null, Settings.IsEmpty: true }
             || syntax.Parameters.Any(static one => one.Mode != ParameterMode.In) || !target.ParameterTypes.Add(target.Result).All(IsPlain))
             return null;
 

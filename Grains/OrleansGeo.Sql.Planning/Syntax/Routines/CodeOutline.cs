@@ -20,6 +20,9 @@ internal enum CodeEffects : byte
 
     /// <summary>It calls setval, which no rollback undoes.</summary>
     SetsSequences = 64,
+
+    /// <summary>It calls set_config.</summary>
+    ChangesSettings = 128,
 }
 
 /// <summary>The name of a function or procedure.</summary>
@@ -117,6 +120,7 @@ internal sealed record CodeOutline(CodeEffects Effects, ImmutableArray<TableSynt
         "setval" => Writing | CodeEffects.SetsSequences,
         "create" or "alter" or "drop" or "truncate" or "lock" or "execute" => Writing | CodeEffects.ChangesSchema,
         "comment" when next.Is("on") => Writing | CodeEffects.ChangesSchema,
+        GatewayFunction.SetConfig => CodeEffects.ChangesSettings,
         "temp" or "temporary" or TemporaryNames.Alias => CodeEffects.CreatesTemporaryTables,
         "currval" or "lastval" => CodeEffects.ReadsRows | CodeEffects.ReadsCurrentValues,
         var word => AdvisoryFunction.UseOf(word) == AdvisoryUse.None ? CodeEffects.None : CodeEffects.UsesAdvisoryLocks,

@@ -32,8 +32,8 @@ internal static class RoutineOptionParser
             return ("body", one => one with { Body = body.Text, BodyOffset = body.ContentOffset });
         }
 
-        if (tokens.Current.Word is "set" or "reset" && ParseSetting(tokens) is var path)
-            return ("path", one => one with { SearchPath = path });
+        if (tokens.Current.Word is "set" or "reset")
+            return ParseSetting(tokens);
         if ((tokens.Accept("external", "security") || tokens.Accept("security")) && TakeOneOf(tokens, "definer", "invoker") is var mode)
             return ("security", one => one with { IsSecurityDefiner = mode == "definer" });
         return TryParseOfFunction(tokens);
@@ -66,12 +66,22 @@ internal static class RoutineOptionParser
         var other => throw SqlException.Unsupported("another language than sql and plpgsql", other.Offset),
     };
 
-    private static string? ParseSetting(TokenCursor tokens)
+    private static (string Subject, Change Change) ParseSetting(TokenCursor tokens)
     {
         var start = tokens.Offset;
-        if (tokens.Accept("reset", "all") || tokens.Accept("reset", SearchPath.Setting))
-            return null;
-        return SessionParser.TryParse(tokens) is SessionStatement.Set { Name: SearchPath.Setting, IsLocal: false } set ? set.Value
-            : throw SqlException.Unsupported("another setting of a function than search_path", start);
+        return SessionParser.TryParse(tokens) switch
+        {
+            SessionStatement.ResetAll => ("settings", one => one with { SearchPath = null, Settings = [] }),
+            SessionStatement.Set { Name: SearchPath.Setting, IsLocal: false } set => ("path", one => one with { SearchPath = set.Value }),
+            SessionStatement.Set { IsLocal: false } set => ($"set {set.Name}", one => one with { Settings = With(one.Settings, set) }),
+            _ => throw SqlException.Unsupported("this SET as an option of a function", start),
+        };
+    }
+
+    private static ImmutableArray<(string Name, string Value)> With(
+        ImmutableArray<(string Name, string Value)> all, SessionStatement.Set set)
+    {
+        var others = all.RemoveAll(one => one.Name == set.Name);
+        return set.Value is null ? others : others.Add((set.Name, set.Value));
     }
 }

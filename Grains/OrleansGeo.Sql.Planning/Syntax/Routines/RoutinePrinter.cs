@@ -22,6 +22,8 @@ internal static class RoutinePrinter
             $" LANGUAGE {routine.Language}",
             string.Concat(OptionsOf(routine).OfType<string>().Select(static option => $" {option}")),
             routine.SearchPath is { } path ? $" SET search_path TO {string.Join(", ", SchemasOf(path))}" : null,
+            .. routine.Settings.Select(static one =>
+                $" SET {Identifiers.Quote(one.Name)} TO '{one.Value.Replace("'", "''", StringComparison.Ordinal)}'"),
             $"AS {Quote(routine.Body, routine.Kind)}",
         ];
         return string.Concat(lines.Where(static line => !string.IsNullOrEmpty(line)).Select(static line => $"{line}\n"));

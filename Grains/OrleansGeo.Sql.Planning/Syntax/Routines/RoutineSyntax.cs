@@ -64,6 +64,9 @@ internal sealed record RoutineSyntax(string Name, bool IsProcedure, ImmutableArr
     /// <summary>The value of SET search_path, or null.</summary>
     public string? SearchPath { get; init; }
 
+    /// <summary>The other options with SET. The names are in lower case.</summary>
+    public ImmutableArray<(string Name, string Value)> Settings { get; init; } = [];
+
     /// <summary>There are no roles, so this and the following properties are only stored and shown.</summary>
     public bool IsSecurityDefiner { get; init; }
 

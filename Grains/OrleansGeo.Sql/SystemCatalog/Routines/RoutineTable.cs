@@ -63,12 +63,13 @@ internal static class RoutineTable
 
     private static string[]? SettingsOf(RoutineSyntax routine)
     {
-        if (routine.SearchPath is not { } path)
+        var all = routine.Settings.Select(static one => $"{SessionSettings.DisplayName(one.Name)}={one.Value}").ToList();
+        if (routine.SearchPath is { } path)
         {
-            return null;
+            var schemas = (SearchPath.TrySplit(path) ?? []).Select(Identifiers.Quote).DefaultIfEmpty("\"\"");
+            all.Insert(0, $"{SearchPath.Setting}={string.Join(", ", schemas)}");
         }
 
-        var schemas = (SearchPath.TrySplit(path) ?? []).Select(Identifiers.Quote).DefaultIfEmpty("\"\"");
-        return [$"{SearchPath.Setting}={string.Join(", ", schemas)}"];
+        return all.Count == 0 ? null : [.. all];
     }
 }

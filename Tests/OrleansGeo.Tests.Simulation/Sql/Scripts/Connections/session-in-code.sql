@@ -137,6 +137,60 @@ SELECT within('SET search_path = other, public'); SELECT max(id) FROM jobs;
 RESET search_path;
 > RESET
 
+-- Other options of a function end with it too.
+CREATE FUNCTION in_tokyo(command text) RETURNS text LANGUAGE plpgsql SET TimeZone = 'Asia/Tokyo' SET app.step = 'it''s' AS $$
+BEGIN
+    EXECUTE command;
+    RETURN to_timestamp(0)::text || ' ' || current_setting('app.step') || ' ' || public.ask('SELECT to_timestamp(0)::text');
+END $$;
+> CREATE FUNCTION
+SELECT in_tokyo('SELECT'), to_timestamp(0); SHOW app.step;
+> in_tokyo: text | to_timestamp: timestamp with time zone
+> 1970-01-01 09:00:00+09 it's 1970-01-01 09:00:00+09 | 1970-01-01 00:00:00+00
+> app.step: text
+> before
+> SHOW
+SELECT in_tokyo('SET LOCAL app.step = brief'); SHOW app.step;
+> in_tokyo: text
+> 1970-01-01 09:00:00+09 brief 1970-01-01 09:00:00+09
+> app.step: text
+> before
+> SHOW
+SELECT in_tokyo('SET app.step = lasting'); SHOW app.step;
+> in_tokyo: text
+> 1970-01-01 09:00:00+09 lasting 1970-01-01 09:00:00+09
+> app.step: text
+> lasting
+> SHOW
+SELECT in_tokyo('SELECT 1 / 0');
+> ERROR 22012
+SHOW TimeZone;
+> TimeZone: text
+> UTC
+> SHOW
+CREATE FUNCTION hour_in_tokyo(timestamptz) RETURNS numeric LANGUAGE sql STABLE SET TimeZone = 'Asia/Tokyo'
+    AS 'SELECT extract(hour FROM $1)';
+> CREATE FUNCTION
+SELECT hour_in_tokyo(to_timestamp(0));
+> hour_in_tokyo: numeric
+> 9
+ALTER FUNCTION in_tokyo RESET TimeZone SET lock_timeout = '2s'; SELECT in_tokyo('SELECT');
+> ALTER FUNCTION
+> in_tokyo: text
+> 1970-01-01 00:00:00+00 it's 1970-01-01 00:00:00+00
+SELECT proconfig FROM pg_proc WHERE proname LIKE '%in_tokyo' ORDER BY proname;
+> proconfig: text[]
+> {TimeZone=Asia/Tokyo}
+> {app.step=it's,lock_timeout=2s}
+ALTER FUNCTION in_tokyo RESET ALL; SELECT proconfig FROM pg_proc WHERE proname = 'in_tokyo';
+> ALTER FUNCTION
+> proconfig: text[]
+> NULL
+ALTER FUNCTION in_tokyo SET lock_timeout = 'soon';
+> ERROR 22023
+ALTER FUNCTION in_tokyo SET nothing = 1;
+> ERROR 42704
+
 -- A trigger that guards against itself with a setting.
 CREATE FUNCTION echo() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
