@@ -85,8 +85,13 @@ internal sealed class RowServices
         : null;
 
     private static async Task<GeoResult<Listing<GeoResult<WriteResult>>>> WriteManyAsync(
-        RowWrites writes, RequestState scope, WriteRows request) =>
-        RefuseBatch(request.Writes) is { } error
-            ? scope.Fail<Listing<GeoResult<WriteResult>>>(error)
-            : await writes.WriteManyAsync(scope, request.Table, request.Writes);
+        RowWrites writes, RequestState scope, WriteRows request)
+    {
+        if (RefuseBatch(request.Writes) is { } error)
+        {
+            return scope.Fail<Listing<GeoResult<WriteResult>>>(error);
+        }
+
+        return await writes.WriteManyAsync(scope, request.Table, request.Writes);
+    }
 }

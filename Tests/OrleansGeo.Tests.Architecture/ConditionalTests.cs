@@ -12,17 +12,16 @@ public sealed class ConditionalTests
     [
         "Api/OrleansGeo.Api/Postgres/",
         "Grains/OrleansGeo.Expressions/",
-        "Grains/OrleansGeo.Grains/",
-        "Grains/OrleansGeo.Hosting/",
-        "Grains/OrleansGeo.Localities/",
-        "Grains/OrleansGeo.Protocol/",
-        "Grains/OrleansGeo.Ranges/",
-        "Grains/OrleansGeo.Schema/",
+        "Grains/OrleansGeo.Localities/Defaults/",
+        "Grains/OrleansGeo.Localities/Triggers/",
+        "Grains/OrleansGeo.Localities/Writing/",
+        "Grains/OrleansGeo.Protocol/Rows/",
+        "Grains/OrleansGeo.Schema/Catalog/",
+        "Grains/OrleansGeo.Schema/Drafts/",
         "Grains/OrleansGeo.Sql/",
         "Grains/OrleansGeo.Sql.Execution/",
         "Grains/OrleansGeo.Sql.Planning/",
         "Grains/OrleansGeo.Sql.Procedures/",
-        "Grains/OrleansGeo.Transactions/",
     ];
 
     private static readonly CSharpParseOptions s_options =

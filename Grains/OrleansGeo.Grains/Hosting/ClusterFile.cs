@@ -42,7 +42,12 @@ internal sealed record ClusterFile(string ClusterId, string TokenSecret, Immutab
         {
             var file = JsonSerializer.Deserialize(text, ClusterFileJson.Default.ClusterFile)
                 ?? throw new NodeRefusedException($"The cluster file {from} is empty.");
-            return file.Wrong() is { } wrong ? throw new NodeRefusedException($"The cluster file {from} cannot be used: {wrong}") : file;
+            if (file.Wrong() is { } wrong)
+            {
+                throw new NodeRefusedException($"The cluster file {from} cannot be used: {wrong}");
+            }
+
+            return file;
         }
         catch (JsonException failure)
         {

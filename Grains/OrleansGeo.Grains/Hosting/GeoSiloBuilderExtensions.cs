@@ -63,9 +63,12 @@ public static class GeoSiloBuilderExtensions
         var settings = new GeoNodeSettings();
         configure(settings);
         string[] wrong = [.. settings.WrongNode(), .. settings.WrongCluster()];
-        return wrong.Length == 0
-            ? silo.AddGeoNode(settings, () => NodePreflight.Check(settings))
-            : throw new NodeRefusedException(wrong);
+        if (wrong.Length > 0)
+        {
+            throw new NodeRefusedException(wrong);
+        }
+
+        return silo.AddGeoNode(settings, () => NodePreflight.Check(settings));
     }
 
     /// <summary>Adds a node to a silo. The settings must have been checked. The cluster is read when the host starts.</summary>

@@ -107,7 +107,8 @@ internal sealed partial class SiloSuccession(
 
         // Active silos evict a dead predecessor themselves. And if no silo reacts at all, this silo may be the one that is cut off.
         var (active, joining) = (AnyReactsAsync(members, SiloStatus.Active), AnyReactsAsync(members, SiloStatus.Joining));
-        predecessor.SilentChecks = (await active, await joining) is (false, true) ? predecessor.SilentChecks + 1 : 0;
+        var (isActiveReacting, isJoiningReacting) = (await active, await joining);
+        predecessor.SilentChecks = !isActiveReacting && isJoiningReacting ? predecessor.SilentChecks + 1 : 0;
         return predecessor.SilentChecks >= SilentChecksMin;
     }
 

@@ -43,9 +43,15 @@ public sealed class GeoMemoryCluster : IAsyncDisposable
 
     /// <summary>Returns the store of a node in a region.</summary>
     /// <exception cref="ArgumentException">The cluster does not have the region.</exception>
-    public IGeoStore StoreIn(string region) => _regions.Contains(region, StringComparer.Ordinal)
-        ? new RegionStore(this, region)
-        : throw new ArgumentException($"The regions are {string.Join(", ", _regions)}, not {region}.", nameof(region));
+    public IGeoStore StoreIn(string region)
+    {
+        if (!_regions.Contains(region, StringComparer.Ordinal))
+        {
+            throw new ArgumentException($"The regions are {string.Join(", ", _regions)}, not {region}.", nameof(region));
+        }
+
+        return new RegionStore(this, region);
+    }
 
     /// <summary>Stops the nodes. All data is lost.</summary>
     public async ValueTask DisposeAsync()

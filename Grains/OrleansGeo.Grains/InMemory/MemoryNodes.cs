@@ -24,9 +24,15 @@ internal sealed class MemoryNodes(ImmutableArray<string> regions) : INodeEvents
 
     /// <summary>Returns the store of the first node of a region.</summary>
     /// <exception cref="InvalidOperationException">A node has failed.</exception>
-    public IGeoStore StoreIn(string region) => _failure is { } failure
-        ? throw new InvalidOperationException($"A node of the cluster in memory has failed: {failure.Message}", failure)
-        : _carrier.Hosts[_records.First(node => node.Region == region).Name].Store;
+    public IGeoStore StoreIn(string region)
+    {
+        if (_failure is { } failure)
+        {
+            throw new InvalidOperationException($"A node of the cluster in memory has failed: {failure.Message}", failure);
+        }
+
+        return _carrier.Hosts[_records.First(node => node.Region == region).Name].Store;
+    }
 
     public async Task StartAsync()
     {

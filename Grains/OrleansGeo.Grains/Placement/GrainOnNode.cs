@@ -13,9 +13,12 @@ internal abstract class GrainOnNode(ILocalSiloDetails silo, LocalNode node) : Gr
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         var key = this.GetPrimaryKeyString();
-        return RangeGrainKey.NodeOf(key) == silo.Name
-            ? Task.CompletedTask
-            : throw new InvalidOperationException($"the grain {key} does not belong to node {silo.Name}");
+        if (RangeGrainKey.NodeOf(key) != silo.Name)
+        {
+            throw new InvalidOperationException($"the grain {key} does not belong to node {silo.Name}");
+        }
+
+        return Task.CompletedTask;
     }
 
     protected async Task<Immutable<byte[]>> AnswerAsync(Immutable<byte[]> request, CancellationToken cancellation) =>

@@ -25,7 +25,12 @@ internal static class NodeInitialisation
             return [];
         }
 
-        return settings.Join is { } join ? await NodeJoining.RunAsync(storage, settings.Node, join, settings.Time, cancellation) : [];
+        if (settings.Join is not { } join)
+        {
+            return [];
+        }
+
+        return await NodeJoining.RunAsync(storage, settings.Node, join, settings.Time, cancellation);
     }
 
     // The data of another cluster counts as that of a seed, whose initialisation then refuses it.

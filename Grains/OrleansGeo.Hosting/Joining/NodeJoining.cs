@@ -68,8 +68,9 @@ internal static class NodeJoining
         }
     }
 
-    private static async Task<JoinReply> AskAsync(JoinSettings settings, JoinRequest request, CancellationToken cancellation) =>
-        await settings.AskAnyMember(JoinCodec.Encode(request), cancellation) is { } bytes
-            ? JoinCodec.ReadReply(bytes)
-            : new(null, false, "no member of the cluster answers");
+    private static async Task<JoinReply> AskAsync(JoinSettings settings, JoinRequest request, CancellationToken cancellation)
+    {
+        var reply = await settings.AskAnyMember(JoinCodec.Encode(request), cancellation);
+        return reply is null ? new(null, false, "no member of the cluster answers") : JoinCodec.ReadReply(reply);
+    }
 }

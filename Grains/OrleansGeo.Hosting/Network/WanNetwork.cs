@@ -74,8 +74,15 @@ public sealed class WanNetwork
     }
 
     /// <summary>Returns the location of a node. Throws <see cref="ArgumentException"/> if the node was never added.</summary>
-    public WanNode NodeAt(NodeId id) =>
-        _nodes.TryGetValue(id, out var node) ? node : throw new ArgumentException($"{id} is not in the network", nameof(id));
+    public WanNode NodeAt(NodeId id)
+    {
+        if (!_nodes.TryGetValue(id, out var node))
+        {
+            throw new ArgumentException($"{id} is not in the network", nameof(id));
+        }
+
+        return node;
+    }
 
     public bool CrossesRegions(NodeId from, NodeId to) => RouteBetween(from, to).CrossesRegions;
 

@@ -24,9 +24,12 @@ internal sealed class PeerAnswers(Node node)
     private async Task<byte[]> AnswerOneAsync(Envelope call, RangeRequest request, CancellationToken cancellation)
     {
         var result = await ExecuteAsync(call, request, cancellation);
-        return result.Failure == CallFailure.NoAnswer ? throw TimedOut()
-            : result.Outcome is { } outcome ? Encode(call, [ReplyTo(request, outcome)])
-            : Refuse(call);
+        if (result.Failure == CallFailure.NoAnswer)
+        {
+            throw TimedOut();
+        }
+
+        return result.Outcome is { } outcome ? Encode(call, [ReplyTo(request, outcome)]) : Refuse(call);
     }
 
     // Writes that arrive together are usually committed together. But one may wait for a transaction, and the others must not wait with it.
@@ -43,7 +46,12 @@ internal sealed class PeerAnswers(Node node)
         await first.Task;
         await Task.Yield();
         isAnswered = true;
-        return replies.Count > 0 ? Encode(call, replies) : throw TimedOut();
+        if (replies.Count == 0)
+        {
+            throw TimedOut();
+        }
+
+        return Encode(call, replies);
 
         async Detached ReplyAsync(RangeRequest request)
         {

@@ -78,9 +78,12 @@ internal sealed record SystemRecoveryPlan(ImmutableArray<SurvivorReport> Reports
             }
         }
 
-        return reports.Count > 0
-            ? [.. reports.Values]
-            : throw new RecoveryRefusedException("There are no reports: run 'geo-silo report' on each surviving node.");
+        if (reports.Count == 0)
+        {
+            throw new RecoveryRefusedException("There are no reports: run 'geo-silo report' on each surviving node.");
+        }
+
+        return [.. reports.Values];
     }
 
     private static void Check(SurvivorReport report, SurvivorReport source, IReadOnlyCollection<string> lost)

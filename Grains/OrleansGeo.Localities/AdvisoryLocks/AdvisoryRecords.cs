@@ -55,9 +55,12 @@ internal sealed class AdvisoryRecords(GatewayServices core)
     private async Task<RangeOutcome.AdvisoryAnswer> AskAsync(RequestState scope, Key key, RangeOperation operation)
     {
         var node = core.Router.Find(core.View, key) is { } range ? core.LeaseholderHint(range.Id) : NodeId.None;
-        var call = node.IsSome && node != core.Host.Self.Id && core.Host.IsLive(node)
-            ? await core.Host.CallAsync(node, SystemKeys.RangeId, operation, s_peerTimeout, CancellationToken.None)
-            : default;
+        CallResult call = default;
+        if (node.IsSome && node != core.Host.Self.Id && core.Host.IsLive(node))
+        {
+            call = await core.Host.CallAsync(node, SystemKeys.RangeId, operation, s_peerTimeout, CancellationToken.None);
+        }
+
         var answer = call.Outcome as RangeOutcome.AdvisoryAnswer ?? await AnswerAsync(operation);
         scope.AddHops(call.Path);
         scope.AddHops(answer.Path);
@@ -95,7 +98,12 @@ internal sealed class AdvisoryRecords(GatewayServices core)
         record.Waiters.Add(waiter);
         await Task.WhenAny(waiter.Granted.Task, Task.Delay(TimeSpan.FromMilliseconds(take.WaitMs), core.Host.Time));
         record.Waiters.Remove(waiter);
-        return waiter.Granted.Task.IsCompleted ? await waiter.Granted.Task : null;
+        if (!waiter.Granted.Task.IsCompleted)
+        {
+            return null;
+        }
+
+        return await waiter.Granted.Task;
     }
 
     private async Task<ChangeEnd> RemoveHereAsync(RowLock entry)

@@ -146,8 +146,10 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
 
         switch (call.Action)
         {
+            case AdvisoryAction.Lock when _level == 0:
+                return new(IsDone: false, AdvisoryErrors.Unannounced);
             case AdvisoryAction.Lock:
-                return _level == 0 ? new(IsDone: false, AdvisoryErrors.Unannounced) : await LockAsync(call);
+                return await LockAsync(call);
             case AdvisoryAction.Unlock:
                 if (_holds.GetValueOrDefault(NameOf(call.Lock, call.IsShared)) is not { Count: > 0 } held)
                 {

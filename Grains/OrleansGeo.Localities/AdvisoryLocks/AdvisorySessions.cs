@@ -106,9 +106,12 @@ internal sealed class AdvisorySessions(GatewayServices core)
             return await Records.AnswerAsync(operation);
         }
 
-        return _byId.TryGetValue(claim.Session, out var session) && Check(session)
-            ? await session.CallAsync(claim, call)
-            : new RangeOutcome.AdvisoryAnswer(IsDone: false, AdvisoryErrors.Unconfirmed);
+        if (!_byId.TryGetValue(claim.Session, out var session) || !Check(session))
+        {
+            return new RangeOutcome.AdvisoryAnswer(IsDone: false, AdvisoryErrors.Unconfirmed);
+        }
+
+        return await session.CallAsync(claim, call);
     }
 
     /// <summary>Returns the lease for a database, which it takes if it has none that is valid.</summary>
@@ -143,7 +146,12 @@ internal sealed class AdvisorySessions(GatewayServices core)
     private async Task<(AdvisoryLease? Lease, GeoError? Error)> TakeLeaseAsync(RequestState scope, string database)
     {
         var name = new TableRef(database, AdvisoryTable.Name);
-        var error = core.View.FindTable(name) is null ? await core.RefreshSystemAsync(scope) : null;
+        GeoError? error = null;
+        if (core.View.FindTable(name) is null)
+        {
+            error = await core.RefreshSystemAsync(scope);
+        }
+
         if (error is null && core.View.FindTable(name) is null && (await CreateTable!(scope, database)).Error is { } refusal)
         {
             error = await core.RefreshSystemAsync(scope) ?? refusal;

@@ -59,8 +59,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         // The cursor may be that of a table which was created again, and which this node does not know yet.
         if (given is { } other && !feed.IsNamedIn(core.Host, other))
         {
-            error = await core.RefreshSystemAsync(scope);
-            (feed, error) = error is null ? await FindAsync(scope, request, given) : (null, error);
+            if (await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return scope.Fail<ChangePage>(late);
+            }
+
+            (feed, error) = await FindAsync(scope, request, given);
             if (feed is null)
             {
                 return scope.Fail<ChangePage>(error!);
@@ -115,15 +119,35 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         return (found is null ? null : all with { Table = found.Info.Identity }, error);
     }
 
-    private async ValueTask<GeoError?> CheckAsync(RequestState scope, ChangeSource feed, ChangeCursor? given) =>
-        given is not { } cursor || !feed.IsNamedIn(core.Host, cursor) ? s_badCursor
-        : feed.IsUnboundIn(core.Host, cursor) ? await catalog.CheckUnboundAsync(scope, feed.Database.Spec.Name, cursor.UpTo, s_badCursor)
-        : null;
+    private async ValueTask<GeoError?> CheckAsync(RequestState scope, ChangeSource feed, ChangeCursor? given)
+    {
+        if (given is not { } cursor || !feed.IsNamedIn(core.Host, cursor))
+        {
+            return s_badCursor;
+        }
+
+        if (!feed.IsUnboundIn(core.Host, cursor))
+        {
+            return null;
+        }
+
+        return await catalog.CheckUnboundAsync(scope, feed.Database.Spec.Name, cursor.UpTo, s_badCursor);
+    }
 
     // The first page has no changes, only the cursor.
     private async Task<GeoResult<ChangePage>> BeginAsync(RequestState scope, ChangeSource feed, ChangeStart start)
     {
-        var (at, error) = start is ChangeStart.Since since ? (since.Timestamp, null) : await LatestAsync(scope, feed);
+        HlcTimestamp at;
+        GeoError? error = null;
+        if (start is ChangeStart.Since since)
+        {
+            at = since.Timestamp;
+        }
+        else
+        {
+            (at, error) = await LatestAsync(scope, feed);
+        }
+
         if (error is null && IsFarAhead(at))
         {
             error = FutureTimestamps.OfRead(core.Host, at, "start");
@@ -131,7 +155,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         var cursor = ChangeCursor.At(feed.IdOn(core.Host), at);
         error ??= start is ChangeStart.Since ? feed.CheckMissed(core.Host, cursor) : null;
-        if ((error ?? (at <= core.Host.Clock ? await scans.CloseAsync(scope, SpansOf(feed), at) : null)) is { } failed)
+        if (error is null && at <= core.Host.Clock)
+        {
+            error = await scans.CloseAsync(scope, SpansOf(feed), at);
+        }
+
+        if (error is { } failed)
         {
             SetSubjects(scope, feed, cursor);
             return scope.Fail<ChangePage>(failed);
@@ -190,7 +219,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             content);
         var at = page.Cursor.UpTo;
         var isDue = !page.Cursor.IsBetweenWindows && at <= core.Host.Clock;
-        var error = isDue ? await AwaitCatalogAsync(scope, feed, at) ?? await AwaitDraftsAsync(scope, feed) : null;
+        GeoError? error = null;
+        if (isDue)
+        {
+            error = await AwaitCatalogAsync(scope, feed, at) ?? await AwaitDraftsAsync(scope, feed);
+        }
+
         if (isDue && error is null)
         {
             at = cursor.IsBetweenWindows ? feed.EndOfWindow(core.Host, page.Cursor) : at;
@@ -202,7 +236,11 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         {
             // The reader learns of the oldest timestamp from which the whole feed can be read.
             var from = feed.MissedBy(core.Host, cursor).Select(static one => one.End).Append(cursor.Resolved ?? at).Max();
-            error = await scans.CloseAsync(scope, SpansOf(feed), from) is { Kind: GeoErrorKind.TooOld } all ? all : error;
+            if (await scans.CloseAsync(scope, SpansOf(feed), from) is { Kind: GeoErrorKind.TooOld } all)
+            {
+                error = all;
+            }
+
             SetSubjects(scope, feed, cursor);
         }
 
@@ -213,9 +251,15 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
     // A row is written above the version of the record of its table and partition. So a catalog that is complete up to the end of a window
     // has every table, partition and column that has a change in the window.
-    private async ValueTask<GeoError?> AwaitCatalogAsync(RequestState scope, ChangeSource feed, HlcTimestamp at) =>
-        core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at || PlantedBug.Is(BugOldCatalog) ? null
-            : await core.RefreshSystemAsync(scope) ?? await CloseDraftsAsync(scope, feed.Database.Spec.Name, at);
+    private async ValueTask<GeoError?> AwaitCatalogAsync(RequestState scope, ChangeSource feed, HlcTimestamp at)
+    {
+        if (core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at || PlantedBug.Is(BugOldCatalog))
+        {
+            return null;
+        }
+
+        return await core.RefreshSystemAsync(scope) ?? await CloseDraftsAsync(scope, feed.Database.Spec.Name, at);
+    }
 
     // The commit of a draft may have a timestamp in the window, and not be applied yet. A read of its record waits for that, or makes it
     // take a later timestamp.
@@ -237,7 +281,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         var areUnchanged = drafts.Zip(found.Values, static (draft, then) => then.Value is not null && then.Version == draft.Version)
             .All(static isSame => isSame);
-        return areUnchanged ? null : await core.RefreshSystemAsync(scope);
+        if (areUnchanged)
+        {
+            return null;
+        }
+
+        return await core.RefreshSystemAsync(scope);
     }
 
     // Only the rows of a draft are older than the records of their tables.
@@ -278,9 +327,10 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
                 var (row, version) = page.Cursor.Table == table.Identity ? page.Cursor.Position : ChangePosition.First;
                 var from = new ChangePosition(row, HlcTimestamp.Earlier(version, end));
-                var changes = await (stored.Replaced is { } former
+                var reading = stored.Replaced is { } former
                     ? TableChanges.ReadReplacementAsync(scans, scope, (former, stored.Table), start.UpTo, from)
-                    : TableChanges.ReadAsync(scans, scope, stored.Table, new(start.Resolved, end), from));
+                    : TableChanges.ReadAsync(scans, scope, stored.Table, new(start.Resolved, end), from);
+                var changes = await reading;
                 if ((changes.Error ?? CheckRegionsKnown(stored.Replaced is null ? stored.Table : null, changes)) is { } error)
                 {
                     return page.Cursor == start && error.Kind != GeoErrorKind.NotFound ? error : null;

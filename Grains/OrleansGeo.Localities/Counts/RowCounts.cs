@@ -40,14 +40,27 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
         var removesRows = bound is ReadBound.StrongRead && table.Spec is { Expiry: not null, Locality: TableLocality.Global };
         if (removesRows || !page.CanReplicasCount || page.IsOfOneRow || span.IsEmpty || !page.PlacesOf(span).Any())
         {
-            return begun.From is null ? await CountPagesAsync(scope, table, name, scan, bound, begun) : scope.Fail<RowCount>(new(
+            if (begun.From is null)
+            {
+                return await CountPagesAsync(scope, table, name, scan, bound, begun);
+            }
+
+            return scope.Fail<RowCount>(new(
                 GeoErrorKind.Invalid, "bad-page", "the table or the consistency has changed since the count began; count again", "page"));
         }
 
         scope.ReliesOnSchema |= scan.Index is not null || !page.Partitions.IsEmpty;
-        var (pin, error, _) = pinned is { } at
-            ? scans.Timestamps.Continue(page, at, bound)
-            : await scans.Timestamps.ChooseAsync(scope, page, span, bound, withRows: false);
+        ScanStart start;
+        if (pinned is { } at)
+        {
+            start = scans.Timestamps.Continue(page, at, bound);
+        }
+        else
+        {
+            start = await scans.Timestamps.ChooseAsync(scope, page, span, bound, withRows: false);
+        }
+
+        var (pin, error, _) = start;
         if (error is not null)
         {
             return scope.Fail<RowCount>(error);

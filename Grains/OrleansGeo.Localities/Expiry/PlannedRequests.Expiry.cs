@@ -38,7 +38,12 @@ internal sealed partial class PlannedRequests
             .. found.Values.Where(row => ExpiredRows.ExpiresAt(tables, row) <= at).OrderBy(static row => row.Key)
                 .Select(row => (tables.ExpiringTableOf(row.Key)!, row.Key)),
         ];
-        return expired.Length == 0 ? (false, null) : (true, await _removal.RemoveExpiredAsync(scope, expired));
+        if (expired.Length == 0)
+        {
+            return (false, null);
+        }
+
+        return (true, await _removal.RemoveExpiredAsync(scope, expired));
     }
 
     // Two rows with the same unique values were read at different times, and may never have existed together. So this reads everything

@@ -62,9 +62,12 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             return result;
         }
 
-        return await RemoveFoundAsync(scope) is { } error
-            ? scope.Fail<T>(error)
-            : result with { Meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs) };
+        if (await RemoveFoundAsync(scope) is { } error)
+        {
+            return scope.Fail<T>(error);
+        }
+
+        return result with { Meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs) };
     }
 
     /// <summary>Deletes rows. After an error, more of them may be deleted than it counts.</summary>
@@ -159,9 +162,17 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         var planner = new WritePlanner(transaction.State, []);
         await planner.RemoveRowsAsync(core, [.. rows.Select(row => (table, row))], isHidden: false);
         NeededEntry[] needed = [.. planner.NeededEntries()];
-        var (entries, at, unread) = needed.Length == 0
-            ? ([], HlcTimestamp.Zero, null)
-            : await reads.ReadAsync(scope, [.. needed.Select(static entry => entry.Key).Distinct().Order()], core.Host.Clock, false);
+        (Dictionary<Key, FoundValue>? entries, var at, GeoError? unread) = (null, HlcTimestamp.Zero, null);
+        if (needed.Length == 0)
+        {
+            entries = [];
+        }
+        else
+        {
+            Key[] keys = [.. needed.Select(static entry => entry.Key).Distinct().Order()];
+            (entries, at, unread) = await reads.ReadAsync(scope, keys, core.Host.Clock, false);
+        }
+
         if (entries is null)
         {
             return (0, unread);
@@ -184,8 +195,12 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         if (isTooLarge)
         {
             var first = await DeleteAsync(scope, table, rows[..(rows.Length / 2)]);
-            var (deleted, error) = first.Deleted < rows.Length / 2 ? (0, first.Error)
-                : await DeleteAsync(scope, table, rows[(rows.Length / 2)..]);
+            if (first.Deleted < rows.Length / 2)
+            {
+                return (first.Deleted, first.Error);
+            }
+
+            var (deleted, error) = await DeleteAsync(scope, table, rows[(rows.Length / 2)..]);
             return (first.Deleted + deleted, error);
         }
 

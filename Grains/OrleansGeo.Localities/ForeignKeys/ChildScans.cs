@@ -84,9 +84,17 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             }
 
             // The parents of a large deletion are mostly neighbours. Then one page has the children of all.
-            var (isDone, error) = prefixes.Length < ScansAtOnce || !search.MayScanTogether ? (false, null)
-                : await TryTogetherAsync(scope, transaction, search, prefixes, children);
-            error ??= isDone ? null : await ScanEachAsync(scope, transaction, search, prefixes, children, countMax);
+            (var isDone, GeoError? error) = (false, null);
+            if (prefixes.Length >= ScansAtOnce && search.MayScanTogether)
+            {
+                (isDone, error) = await TryTogetherAsync(scope, transaction, search, prefixes, children);
+            }
+
+            if (!isDone)
+            {
+                error ??= await ScanEachAsync(scope, transaction, search, prefixes, children, countMax);
+            }
+
             if (error is not null || children.Count >= countMax)
             {
                 return (children, error);

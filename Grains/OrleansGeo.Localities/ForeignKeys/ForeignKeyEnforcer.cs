@@ -95,9 +95,12 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                 return fault;
             }
 
-            var (isComplete, error) = near.IsAbandoned || PlantedBug.Is(NearCascade.BugSkipsOtherRegions)
-                ? (!near.IsAbandoned, null)
-                : await _steps.Children.ScanOtherRegionsAsync(scope, transaction, near);
+            (var isComplete, GeoError? error) = (!near.IsAbandoned, null);
+            if (!near.IsAbandoned && !PlantedBug.Is(NearCascade.BugSkipsOtherRegions))
+            {
+                (isComplete, error) = await _steps.Children.ScanOtherRegionsAsync(scope, transaction, near);
+            }
+
             if (isComplete || error is { Kind: not GeoErrorKind.TooLarge })
             {
                 return error is null ? fault : new(error);
@@ -133,9 +136,13 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         }
 
         // As in PostgreSQL, the error is that of the earlier write.
-        var fault = orphan is { Cause: null } ? orphan
-            : await _steps.Parents.RequireAsync(
-                scope, transaction, orphan is null ? wanted : wanted.FindAll(one => one.Cause < orphan.Cause)) ?? orphan;
+        var fault = orphan;
+        if (orphan is not { Cause: null })
+        {
+            var earlier = orphan is null ? wanted : wanted.FindAll(one => one.Cause < orphan.Cause);
+            fault = await _steps.Parents.RequireAsync(scope, transaction, earlier) ?? orphan;
+        }
+
         transaction.Writes = fault is null ? writes.With(writes.Deferred.Without(isDue)) : writes;
         return fault?.Violated is { } violated && due.Exists(one => one.IsOfDisabledTriggers && ForeignKeyName.Of(one.Key) == violated)
             ? fault.DespiteDisabledTriggers()
@@ -195,9 +202,14 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
         // The statements of triggers may have deferred further checks.
         deferred = deferred is null ? null : transaction.Writes.Deferred;
-        return await FindOrphanAsync(scope, transaction, losses, effects, deferred)
-            ?? await RequireParentsAsync(scope, transaction, losses, effects, deferred)
-            ?? (triggers == Triggers ? null : TriggerErrors.FaultOf(await triggers!.FinishAsync(), written[0].Cause));
+        var violation = await FindOrphanAsync(scope, transaction, losses, effects, deferred)
+            ?? await RequireParentsAsync(scope, transaction, losses, effects, deferred);
+        if (violation is not null || triggers == Triggers)
+        {
+            return violation;
+        }
+
+        return TriggerErrors.FaultOf(await triggers!.FinishAsync(), written[0].Cause);
     }
 
     // All children are found before the first is changed, because one parent may have taken the values of another.
@@ -259,8 +271,12 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             kept.Add((key, parents));
         }
 
-        return kept.Count == 0 ? null
-            : await core.RunAsync(effects.Count > RowsOnThreadMax, () => ActionOrder.FindLateAction(kept, effects));
+        if (kept.Count == 0)
+        {
+            return null;
+        }
+
+        return await core.RunAsync(effects.Count > RowsOnThreadMax, () => ActionOrder.FindLateAction(kept, effects));
     }
 
     // It also notes the deferred checks of both directions.

@@ -39,8 +39,15 @@ internal sealed class KeyQueue(
             {
                 // Replicas of this node answer at once. Without a pause, all rows would be one piece of work.
                 await Task.Yield();
-                fault = TriggerErrors.FaultOf(await triggers.FireUntilAsync(group[i].Position), group[i].Position)
-                    ?? await (group[i] is Loss loss ? ReleaseAsync(loss) : RequireAsync(((Check)group[i]).Parent));
+                fault = TriggerErrors.FaultOf(await triggers.FireUntilAsync(group[i].Position), group[i].Position);
+                if (group[i] is Loss loss)
+                {
+                    fault ??= await ReleaseAsync(loss);
+                }
+                else
+                {
+                    fault ??= await RequireAsync(((Check)group[i]).Parent);
+                }
             }
         }
 
@@ -88,7 +95,12 @@ internal sealed class KeyQueue(
                 return unlocked;
             }
 
-            var (ahead, error) = parents.Length > 1 ? await SearchAheadAsync(key, parents) : default;
+            (Search? ahead, GeoError? error) = (null, null);
+            if (parents.Length > 1)
+            {
+                (ahead, error) = await SearchAheadAsync(key, parents);
+            }
+
             if (error is not null)
             {
                 return ForeignKeyFault.Of(key, error, parents[0].Cause);
@@ -103,9 +115,12 @@ internal sealed class KeyQueue(
             .OrderBy(static step => (step.Position, step.Rank)).ToList()));
 
         // A missing parent counts only in the turn of its child.
-        return wanted.Count > 1 && await steps.Parents.RequireAsync(scope, transaction, wanted) is { IsViolation: false } fault
-            ? fault
-            : null;
+        if (wanted.Count > 1 && await steps.Parents.RequireAsync(scope, transaction, wanted) is { IsViolation: false } fault)
+        {
+            return fault;
+        }
+
+        return null;
     }
 
     // Returns no search if it has not found all children.
@@ -114,8 +129,14 @@ internal sealed class KeyQueue(
         var countMax = Array.Exists(parents, parent => parent.ChangesChildren(key)) ? transaction.Limits.RowsMax : 1;
         var (writes, needsWholeRows) = (transaction.Writes, new ChildActions(key, caller).NeedsWholeRows(parents));
         var (children, error) = await steps.Children.FindAsync(scope, transaction, key, parents, countMax, needsWholeRows);
-        return error is not null || children.Count >= countMax ? (null, error) : (await core.RunAsync(
-            children.Count > KeySteps.RowsOnThreadMax, () => new Search(writes, children.ToLookup(static child => child.Parent))), null);
+        if (error is not null || children.Count >= countMax)
+        {
+            return (null, error);
+        }
+
+        var search = await core.RunAsync(
+            children.Count > KeySteps.RowsOnThreadMax, () => new Search(writes, children.ToLookup(static child => child.Parent)));
+        return (search, null);
     }
 
     // Returns null if the earlier search may be outdated. Only a row whose check is still to come can have become a child of no parent.
@@ -130,7 +151,8 @@ internal sealed class KeyQueue(
         }
 
         var children = ahead.Children[parent].ToList();
-        return await core.RunAsync(children.Count > KeySteps.RowsOnThreadMax, () => children.TrueForAll(IsUnchanged)) ? children : null;
+        var areUnchanged = await core.RunAsync(children.Count > KeySteps.RowsOnThreadMax, () => children.TrueForAll(IsUnchanged));
+        return areUnchanged ? children : null;
 
         bool IsUnchanged(FoundChild child) =>
             child.RowIn(key.Child)?.Places.All(place => ReferenceEquals(ahead.Writes.Find(place), writes.Find(place))) == true;
@@ -149,18 +171,24 @@ internal sealed class KeyQueue(
                 (children, error) = await steps.Children.FindAsync(scope, transaction, key, [parent], rowsMax + 1, needsWholeRows);
             }
 
-            var fault = (error ?? (children.Count > rowsMax ? KeySteps.TooManyRows(transaction) : null)) is { } unread
-                ? ForeignKeyFault.Of(key, unread, parent.Cause)
-                : await ActAsync(key, parent, actions, children) ?? await EnqueueAsync(depth + 1);
+            if ((error ?? (children.Count > rowsMax ? KeySteps.TooManyRows(transaction) : null)) is { } unread)
+            {
+                return ForeignKeyFault.Of(key, unread, parent.Cause);
+            }
+
+            var fault = await ActAsync(key, parent, actions, children) ?? await EnqueueAsync(depth + 1);
             if (fault is not null)
             {
                 return fault;
             }
         }
 
-        return children is not [] && parent.MustHaveNoChildren(transaction, key)
-            ? await steps.FindChildAsync(scope, transaction, key, [parent])
-            : null;
+        if (children is [] || !parent.MustHaveNoChildren(transaction, key))
+        {
+            return null;
+        }
+
+        return await steps.FindChildAsync(scope, transaction, key, [parent]);
     }
 
     // The action has a position too, for the triggers that follow it also if it has no children.

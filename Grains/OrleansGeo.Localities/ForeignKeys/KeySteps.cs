@@ -20,9 +20,12 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
         RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents)
     {
         key.AddTo(scope);
-        return transaction.Locks?.Keys is { } locks && await locks.LockLostAsync(scope, key, parents) is { } error
-            ? ForeignKeyFault.Of(key, error, parents[0].Cause)
-            : null;
+        if (transaction.Locks?.Keys is { } locks && await locks.LockLostAsync(scope, key, parents) is { } error)
+        {
+            return ForeignKeyFault.Of(key, error, parents[0].Cause);
+        }
+
+        return null;
     }
 
     /// <summary>Converts the unchecked writes of a transaction, which then has none.</summary>
@@ -67,7 +70,11 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
         RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents)
     {
         var (children, error) = await Children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
-        error ??= children.Count > 0 ? await AwaitRemovalAsync(scope, transaction, key.Child, children[0]) : null;
+        if (error is null && children.Count > 0)
+        {
+            error = await AwaitRemovalAsync(scope, transaction, key.Child, children[0]);
+        }
+
         return error is not null ? ForeignKeyFault.Of(key, error, parents[0].Cause)
             : children.Count > 0 ? ForeignKeyFault.HasChild(key, children[0].Parent)
             : null;
@@ -75,8 +82,13 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     // Another transaction may be deleting the child. The statement then begins again.
     private static async Task<GeoError?> AwaitRemovalAsync(
-        RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child) =>
-        transaction.Locks is { } locks && child.RowIn(table) is { } row
-            ? (await locks.Keys.ShareRowsAsync(scope, table, row.Places, LockWaiting.Wait)).Error
-            : null;
+        RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child)
+    {
+        if (transaction.Locks is not { } locks || child.RowIn(table) is not { } row)
+        {
+            return null;
+        }
+
+        return (await locks.Keys.ShareRowsAsync(scope, table, row.Places, LockWaiting.Wait)).Error;
+    }
 }

@@ -124,10 +124,17 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         // A commit at the timestamp of these reads need not ask again.
         _latest = HlcTimestamp.Later(_latest, found.Max(static one => one.ReadAt));
         core.Host.TryObserve(_latest);
-        return transaction.Parents.Count > transaction.Limits.ReadsMax
-            ? OpenTransactionErrors.TooMany("writes", "the transaction refers to too many parents", transaction.Limits.ReadsMax)
-            : transaction.ReadAt is null ? await _reads.MoveTimestampAsync(scope, transaction, _latest)
-            : null;
+        if (transaction.Parents.Count > transaction.Limits.ReadsMax)
+        {
+            return OpenTransactionErrors.TooMany("writes", "the transaction refers to too many parents", transaction.Limits.ReadsMax);
+        }
+
+        if (transaction.ReadAt is not null)
+        {
+            return null;
+        }
+
+        return await _reads.MoveTimestampAsync(scope, transaction, _latest);
     }
 
     private async Task<(List<(FoundValue Row, HlcTimestamp ReadAt)> Found, GeoError? Error)> ShareAndReadAsync(

@@ -73,7 +73,12 @@ internal sealed class RequestForwarder(GatewayServices core)
         var remainingMs = scope.Remaining.TotalMilliseconds;
         var wait = TimeSpan.FromMilliseconds(
             Math.Max(Math.Clamp(remainingMs / 2, WaitMsMin, WaitMsMax), mayBeLarge ? remainingMs - WaitMsMax : 0));
-        var there = request.IsLong || await EndsWithinAsync(call, wait) ? Read(scope, home, request, await call) : null;
+        ForwardEnd<T>? there = null;
+        if (request.IsLong || await EndsWithinAsync(call, wait))
+        {
+            there = Read(scope, home, request, await call);
+        }
+
         if (there is { Answer: { } answer, IsOpen: false }
             && (IsFinal(answer) || answer.Error!.Kind == GeoErrorKind.Overloaded || scope.Remaining < rtt))
         {

@@ -153,9 +153,18 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
         CallEnd end;
         do
         {
-            end = await (pin is { } known ? fixedReads.AskAsync(scope, route, scan.Descending, known, scan)
-                : scan.Descending ? core.AskBeforeAsync(scope, route, scan)
-                : core.AskAsync(scope, route, scan));
+            if (pin is { } known)
+            {
+                end = await fixedReads.AskAsync(scope, route, scan.Descending, known, scan);
+            }
+            else if (scan.Descending)
+            {
+                end = await core.AskBeforeAsync(scope, route, scan);
+            }
+            else
+            {
+                end = await core.AskAsync(scope, route, scan);
+            }
         }
         while (end.Outcome is RangeOutcome.Moved && !scope.IsOver);
         return end;

@@ -188,7 +188,12 @@ internal sealed class FixedTimestampReads(GatewayServices core)
             return new(null, TooFresh(HlcTimestamp.Zero));
         }
 
-        return before ? await core.AskBeforeAsync(scope, route, operation) : await core.AskAsync(scope, route, operation);
+        if (before)
+        {
+            return await core.AskBeforeAsync(scope, route, operation);
+        }
+
+        return await core.AskAsync(scope, route, operation);
     }
 
     /// <summary>
@@ -203,9 +208,18 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         CallEnd end;
         do
         {
-            end = scan.At is not { } at ? await core.AskAsync(scope, scan.Span.Start, scan)
-                : (askFirst is null ? null : await askFirst())
-                    ?? await AskAsync(scope, scan.Span.Start, before: false, new(at, false, string.Empty, 0, at.WallMillis), scan);
+            if (scan.At is not { } at)
+            {
+                end = await core.AskAsync(scope, scan.Span.Start, scan);
+            }
+            else if (askFirst is not null && await askFirst() is { } first)
+            {
+                end = first;
+            }
+            else
+            {
+                end = await AskAsync(scope, scan.Span.Start, before: false, new(at, false, string.Empty, 0, at.WallMillis), scan);
+            }
         }
         while (end.Outcome is RangeOutcome.Moved && !scope.IsOver);
         return end;

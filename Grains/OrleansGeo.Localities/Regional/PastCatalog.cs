@@ -106,7 +106,12 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
             return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
-        var then = Decode(hidden) is { } created ? new(created, null) : await SearchAsync(scope, name.Database, id, pin);
+        var then = new PastTable(Decode(hidden), null);
+        if (then.Then is null)
+        {
+            then = await SearchAsync(scope, name.Database, id, pin);
+        }
+
         if (then.Then is not { Hold.Next: { } next } record || !ReferenceEquals(DraftCommit.DefinitionAt(core.View, record, pin.At), next))
         {
             return then.Error is null ? null : then;

@@ -36,10 +36,16 @@ internal sealed class RowReads(
             return scope.Fail<VersionedRow>(refused);
         }
 
-        var row = await (bound is ReadBound.StrongRead || PastReads.IsUnchanged(table)
+        var reading = bound is ReadBound.StrongRead || PastReads.IsUnchanged(table)
             ? ReadAsync(scope, table.Info, key, rowKey, bound)
-            : ReadPastAsync(scope, table, key, rowKey, bound));
-        return PastNames.AreInDoubt(scope, table, bound, row) ? await CheckNamesAsync(scope, new(name, table, bound), key, row) : row;
+            : ReadPastAsync(scope, table, key, rowKey, bound);
+        var row = await reading;
+        if (!PastNames.AreInDoubt(scope, table, bound, row))
+        {
+            return row;
+        }
+
+        return await CheckNamesAsync(scope, new(name, table, bound), key, row);
     }
 
     // Methods of their own, so that other reads do not allocate the closures.
@@ -112,13 +118,25 @@ internal sealed class RowReads(
             }
         }
 
-        var rows = rowKeys.Length == 0 ? scope.Ok(new Listing<VersionedRow?>([]))
-            : await PastReads.RunAsync(core, scope, table, (bound, null), (then, when) => then.Spec.Locality is TableLocality.RegionalByRow
-                ? Regional.ReadManyAsync(scope, then, rowKeys, keys, when)
-                : ReadManyAtAsync(scope, then, rowKeys, keys, when));
-        return PastNames.AreInDoubt(scope, table, bound, rows)
-            ? await _names.CheckAsync(scope, new(name, table, bound), rows, later => ReadManyAsync(scope, name, keys, later))
-            : rows;
+        GeoResult<Listing<VersionedRow?>> rows;
+        if (rowKeys.Length == 0)
+        {
+            rows = scope.Ok(new Listing<VersionedRow?>([]));
+        }
+        else
+        {
+            rows = await PastReads.RunAsync(
+                core, scope, table, (bound, null), (then, when) => then.Spec.Locality is TableLocality.RegionalByRow
+                    ? Regional.ReadManyAsync(scope, then, rowKeys, keys, when)
+                    : ReadManyAtAsync(scope, then, rowKeys, keys, when));
+        }
+
+        if (!PastNames.AreInDoubt(scope, table, bound, rows))
+        {
+            return rows;
+        }
+
+        return await _names.CheckAsync(scope, new(name, table, bound), rows, later => ReadManyAsync(scope, name, keys, later));
     }
 
     /// <summary>Reads the rows that are stored under some keys.</summary>
@@ -170,9 +188,17 @@ internal sealed class RowReads(
                 return scope.Fail<Listing<VersionedRow?>>(missing);
             }
 
-            var (pin, error) = bound is ReadBound.Bounded bounded
-                ? await fixedReads.BoundedAsync(bounded, groups.ConvertAll(group => group.Range), scope)
-                : fixedReads.Named(bound, scope);
+            FixedReadTimestamp pin;
+            GeoError? error;
+            if (bound is ReadBound.Bounded bounded)
+            {
+                (pin, error) = await fixedReads.BoundedAsync(bounded, groups.ConvertAll(group => group.Range), scope);
+            }
+            else
+            {
+                (pin, error) = fixedReads.Named(bound, scope);
+            }
+
             if (error is not null)
             {
                 return scope.Fail<Listing<VersionedRow?>>(error);

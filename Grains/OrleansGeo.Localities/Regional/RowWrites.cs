@@ -57,10 +57,11 @@ internal sealed class RowWrites(
             return scope.Fail<WriteResult>(error!);
         }
 
-        var result = await (scope.ForwardedAs is { } forwarded
+        var writing = scope.ForwardedAs is { } forwarded
             ? WriteAsync(scope, table.Info, write, forwarded, mayRepeat: true, isRepeated: false)
             : idempotencyKey is null ? WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false)
-            : WriteOnceAsync(scope, name, table.Info, write, NameOf(name, table.Info, write, idempotencyKey, position ?? 0)));
+            : WriteOnceAsync(scope, name, table.Info, write, NameOf(name, table.Info, write, idempotencyKey, position ?? 0));
+        var result = await writing;
         return write.Kind == WriteKind.Upsert ? Upserts.WithRefusalOfNewRow(result, table.Info, write) : result;
     }
 
@@ -69,16 +70,20 @@ internal sealed class RowWrites(
         RequestState scope, TableRef name, ImmutableArray<RowWrite> given)
     {
         var (table, error) = await catalog.TableAsync(scope, name);
-        (var writes, error) = table is null ? (given, error) : await core.Defaults.CompleteBatchAsync(scope, table.Info, given);
-        if (table is not null && error is not null)
+        if (table is null)
         {
-            return scope.Fail<Listing<GeoResult<WriteResult>>>(error);
+            return scope.Ok(new Listing<GeoResult<WriteResult>>([.. given.Select(_ => scope.Fail<WriteResult>(error!))]));
         }
 
-        var results = error is not null ? [.. given.Select(_ => scope.Fail<WriteResult>(error))] : await new RowBatch(
-            core, scope, name, writes, (part, position) => WriteAsync(part, name, writes[position], scope.IdempotencyKey, position))
-            .RunAsync();
-        return scope.Ok(new Listing<GeoResult<WriteResult>>(results));
+        var (writes, invalid) = await core.Defaults.CompleteBatchAsync(scope, table.Info, given);
+        if (invalid is not null)
+        {
+            return scope.Fail<Listing<GeoResult<WriteResult>>>(invalid);
+        }
+
+        var batch = new RowBatch(
+            core, scope, name, writes, (part, position) => WriteAsync(part, name, writes[position], scope.IdempotencyKey, position));
+        return scope.Ok(new Listing<GeoResult<WriteResult>>(await batch.RunAsync()));
     }
 
     // A write of a batch lacks values if its table was changed meanwhile. It must not get a key then: a repeated batch would get another.

@@ -35,8 +35,12 @@ internal sealed class ScanTimestamps(GatewayServices core, FixedTimestampReads f
         GeoError? error;
         if (bound is ReadBound.Bounded bounded)
         {
-            var (ranges, missing) = await CoverAsync(scope, page, span, bounded.LocalOnly);
-            (pin, error) = missing is null ? await fixedReads.BoundedAsync(bounded, ranges, scope) : (default, missing);
+            (var ranges, error) = await CoverAsync(scope, page, span, bounded.LocalOnly);
+            pin = default;
+            if (error is null)
+            {
+                (pin, error) = await fixedReads.BoundedAsync(bounded, ranges, scope);
+            }
         }
         else
         {
@@ -131,9 +135,17 @@ internal sealed class ScanTimestamps(GatewayServices core, FixedTimestampReads f
         var all = new List<RangeDescriptor>();
         foreach (var place in page.PlacesOf(span))
         {
-            var (covering, missing) = !localOnly ? await SpansByRange.CoverAsync(core, scope, place)
-                : core.Router.TryCover(core.View, place, out var ranges) ? (ranges, null)
-                : (ranges, fixedReads.TooFresh(HlcTimestamp.Zero));
+            List<RangeDescriptor> covering;
+            GeoError? missing = null;
+            if (!localOnly)
+            {
+                (covering, missing) = await SpansByRange.CoverAsync(core, scope, place);
+            }
+            else if (!core.Router.TryCover(core.View, place, out covering))
+            {
+                missing = fixedReads.TooFresh(HlcTimestamp.Zero);
+            }
+
             if (missing is not null)
             {
                 return (all, missing);

@@ -49,7 +49,12 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
         var mayBeBehind = token?.SchemaVersion > table.Info.SchemaVersion
             || (bound is ReadBound.StrongRead && page.Error?.Code is "index-not-ready" or "unknown-index");
-        return mayBeBehind && await IsBehindAsync(scope, name, table) ? await WithTableAsync(scope, name, scan, bound, read) : page;
+        if (mayBeBehind && await IsBehindAsync(scope, name, table))
+        {
+            return await WithTableAsync(scope, name, scan, bound, read);
+        }
+
+        return page;
     }
 
     /// <summary>Reads a page by a definition from <see cref="WithTableAsync"/>.</summary>
@@ -76,8 +81,12 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
                 return near;
             }
 
-            return (bound is ReadBound.StrongRead ? await _uniqueReads.TryReadAsync(scope, page, span) : null)
-                ?? await FirstPageAsync(scope, page, span, bound);
+            if (bound is ReadBound.StrongRead && await _uniqueReads.TryReadAsync(scope, page, span) is { } unique)
+            {
+                return unique;
+            }
+
+            return await FirstPageAsync(scope, page, span, bound);
         }
 
         if (PlantedBug.Is("gateway.page-timestamp-not-pinned"))
@@ -86,16 +95,24 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         }
 
         var (pin, error, _) = Timestamps.Continue(page, at, bound);
-        return error is not null
-            ? scope.Fail<ScanPage>(error)
-            : await FillAsync(scope, page, span, pin, isNextStrongPage: bound is ReadBound.StrongRead);
+        if (error is not null)
+        {
+            return scope.Fail<ScanPage>(error);
+        }
+
+        return await FillAsync(scope, page, span, pin, isNextStrongPage: bound is ReadBound.StrongRead);
     }
 
     /// <summary>Fills a planned page from a span of its scan, at a timestamp that it chooses.</summary>
     public async Task<GeoResult<ScanPage>> FirstPageAsync(RequestState scope, ScanPageBuilder page, KeySpan span, ReadBound bound)
     {
         var (pin, error, first) = await Timestamps.ChooseAsync(scope, page, span, bound, withRows: true);
-        return error is null ? await FillAsync(scope, page, span, pin, bound, first) : scope.Fail<ScanPage>(error);
+        if (error is not null)
+        {
+            return scope.Fail<ScanPage>(error);
+        }
+
+        return await FillAsync(scope, page, span, pin, bound, first);
     }
 
     // Other nodes may know of a change already: an index may have become ready, or the previous page had a newer schema.

@@ -142,9 +142,10 @@ internal sealed class IdempotencyLookup(GatewayServices core, TransactionRecover
     {
         foreach (var earlier in requests)
         {
-            var found = await (earlier.Replaced is { } former
+            var search = earlier.Replaced is { } former
                 ? FormerOutcomes.AskAsync(core, scope, former, part => FindOutcomeAsync(part, earlier, name))
-                : FindOutcomeAsync(scope, earlier, name));
+                : FindOutcomeAsync(scope, earlier, name);
+            var found = await search;
             if (found is { } known)
             {
                 return known with { Replaced = earlier.Replaced };
@@ -179,10 +180,15 @@ internal sealed class IdempotencyLookup(GatewayServices core, TransactionRecover
         return new(null, GatewayServices.Deadline("the deadline passed before it was known whether this request was already executed"));
     }
 
-    private async Task<PlannedAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name) =>
-        await FindRecordAsync(scope, earlier.Anchor, earlier.FenceVersion, name) is { } end
-            ? await planned.AnswerFromOutcomeAsync(scope, earlier.Request, end)
-            : null;
+    private async Task<PlannedAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name)
+    {
+        if (await FindRecordAsync(scope, earlier.Anchor, earlier.FenceVersion, name) is not { } end)
+        {
+            return null;
+        }
+
+        return await planned.AnswerFromOutcomeAsync(scope, earlier.Request, end);
+    }
 
     // Null when the range rejects every node that could still record the request there.
     private async Task<CallEnd?> FenceAsync(RequestState scope, Key anchor, int version)

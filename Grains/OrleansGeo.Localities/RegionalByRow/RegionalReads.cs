@@ -66,9 +66,12 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
             return await rows.ReadManyAtAsync(scope, table, places, keys, bound);
         }
 
-        return bound is ReadBound.StrongRead
-            ? await ReadStrongAsync(scope, [.. names.Select((name, i) => new RowLocations(table, keys[i], name))])
-            : await ReadStaleAsync(scope, table, names, keys, bound);
+        if (bound is ReadBound.StrongRead)
+        {
+            return await ReadStrongAsync(scope, [.. names.Select((name, i) => new RowLocations(table, keys[i], name))]);
+        }
+
+        return await ReadStaleAsync(scope, table, names, keys, bound);
     }
 
     /// <summary>
@@ -188,9 +191,12 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
             }
 
             core.Host.TryObserve(latest);
-            var refresh = earliest == latest || PlantedBug.Is(BugManyMoments)
-                ? new(true, true, null)
-                : await transactionReads.RefreshAsync(scope, new(row.Places, [], null), earliest, latest, isNewest: false);
+            var refresh = new Refreshed(true, true, null);
+            if (earliest != latest && !PlantedBug.Is(BugManyMoments))
+            {
+                refresh = await transactionReads.RefreshAsync(scope, new(row.Places, [], null), earliest, latest, isNewest: false);
+            }
+
             if (refresh.Error is not null || refresh.Holds)
             {
                 scope.AddTimestamp(latest);
@@ -223,7 +229,16 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
         scope.ReliesOnSchema = true;
         var from = HlcTimestamp.Later(core.Host.Clock, scope.Session);
         Key[] likely = [.. await FindLikelyPlacesAsync(scope, wanted)];
-        var (found, at, error) = likely.Length > 0 ? await transactionReads.ReadAsync(scope, likely, from, false) : ([], from, null);
+        (Dictionary<Key, FoundValue>? found, var at, GeoError? error) = (null, from, null);
+        if (likely.Length == 0)
+        {
+            found = [];
+        }
+        else
+        {
+            (found, at, error) = await transactionReads.ReadAsync(scope, likely, from, false);
+        }
+
         if (found is null || Array.Exists(wanted, row => row.FoundIn(found) is null))
         {
             Key[] everywhere = [.. wanted.SelectMany(row => row.Places).Distinct()];

@@ -51,8 +51,13 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
         var seen = new FoundValue?[rows.Length];
         if (rows is [{ Places: [var place] }])
         {
-            var (one, unread) = transaction.Writes.Find(place) is { } own ? (new(place, HlcTimestamp.Zero, own.Value), null)
-                : await reads.ReadAsync(scope, transaction, place, rows[0]!.Table.Spec.Name, rows[0]!.Key);
+            if (transaction.Writes.Find(place) is { } own)
+            {
+                seen[0] = own.Value is null ? null : new(place, HlcTimestamp.Zero, own.Value);
+                return (seen, null);
+            }
+
+            var (one, unread) = await reads.ReadAsync(scope, transaction, place, rows[0]!.Table.Spec.Name, rows[0]!.Key);
             seen[0] = one?.Value is null ? null : one;
             return (seen, unread);
         }

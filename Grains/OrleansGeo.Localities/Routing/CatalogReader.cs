@@ -74,9 +74,12 @@ internal sealed class CatalogReader(GatewayServices core)
     public async ValueTask<(DatabaseRecord? Database, GeoError? Error)> DatabaseInViewAsync(RequestState scope, string name)
     {
         var found = await DatabaseAsync(scope, name);
-        return found.Database is not null && !core.View.Databases.ContainsKey(name) && await core.RefreshSystemAsync(scope) is { } late
-            ? (null, late)
-            : found;
+        if (found.Database is not null && !core.View.Databases.ContainsKey(name) && await core.RefreshSystemAsync(scope) is { } late)
+        {
+            return (null, late);
+        }
+
+        return found;
     }
 
     /// <summary>Reads keys of the system range strongly.</summary>
@@ -250,7 +253,8 @@ internal sealed class CatalogReader(GatewayServices core)
 
         if (found.Values[1].Value is null && found.Values[2].Value is not null)
         {
-            return await core.RefreshSystemAsync(scope) is { } behind ? (null, behind) : Use(scope, name, core.View.FindTable(name));
+            var behind = await core.RefreshSystemAsync(scope);
+            return behind is null ? Use(scope, name, core.View.FindTable(name)) : (null, behind);
         }
 
         if (found.Values[1].Value is not { } bytes)

@@ -4,8 +4,15 @@ namespace OrleansGeo.Localities;
 internal static class CostlyWork
 {
     /// <summary>Runs work beside the gateway's thread if it is costly, else at once. It must use no state that others change.</summary>
-    public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work) =>
-        isCostly ? await core.Host.RunBesideAsync(work) : work();
+    public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work)
+    {
+        if (isCostly)
+        {
+            return await core.Host.RunBesideAsync(work);
+        }
+
+        return work();
+    }
 
     /// <summary>Does the same without a closure.</summary>
     public static ValueTask<T> RunAsync<TState, T>(this GatewayServices core, bool isCostly, TState state, Func<TState, T> work) =>

@@ -233,7 +233,15 @@ internal sealed class GatewayServices
         var began = Host.Time.GetTimestamp();
         for (var round = 0; MayRetry(scope, began); round++)
         {
-            await (mayBeClosed ? TableWait.PauseAsync(this, scope) : BackOffAsync(scope, round));
+            if (mayBeClosed)
+            {
+                await TableWait.PauseAsync(this, scope);
+            }
+            else
+            {
+                await BackOffAsync(scope, round);
+            }
+
             if (await RefreshSystemAsync(scope) is null)
             {
                 return true;

@@ -27,9 +27,12 @@ internal static class HeavyReads
         }
 
         // Each part of a strong read has chosen its own timestamp.
-        return get.At is null
-            ? await ReadInPartsAsync(scope, get with { At = parts.Max(static part => part.ReadAt) }, keysMax, ask)
-            : new(parts[0] with { Values = [.. parts.SelectMany(static part => part.Values)] }, null);
+        if (get.At is null)
+        {
+            return await ReadInPartsAsync(scope, get with { At = parts.Max(static part => part.ReadAt) }, keysMax, ask);
+        }
+
+        return new(parts[0] with { Values = [.. parts.SelectMany(static part => part.Values)] }, null);
     }
 }
 

@@ -150,7 +150,12 @@ internal static class KeysByRange
         var hasFailed = Array.Exists(calls, static call => call is { IsCompletedSuccessfully: true }
             && call.Result.Outcome is not (RangeOutcome.IntentsWritten or RangeOutcome.Found or RangeOutcome.TransactionalRows
                 or RangeOutcome.Moved or RangeOutcome.TooHeavy));
-        return hasFailed ? default : await core.AskAsync(scope, route, operation);
+        if (hasFailed)
+        {
+            return default;
+        }
+
+        return await core.AskAsync(scope, route, operation);
     }
 
     /// <summary>Groups keys by range, in the order of their first positions. Returns null if a range is not known.</summary>

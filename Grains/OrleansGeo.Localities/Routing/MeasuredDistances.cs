@@ -24,8 +24,16 @@ internal sealed class MeasuredDistances(GatewayServices core)
     }
 
     /// <summary>Returns the same, with those from one other region, which is asked now.</summary>
-    public async Task<RegionRtts> WithAsync(RequestState scope, string region) =>
-        Add(FromHere(), region, IsHere(region) ? null : await AskAsync(scope, region));
+    public async Task<RegionRtts> WithAsync(RequestState scope, string region)
+    {
+        var here = FromHere();
+        if (IsHere(region))
+        {
+            return Add(here, region, null);
+        }
+
+        return Add(here, region, await AskAsync(scope, region));
+    }
 
     /// <summary>Returns the round-trip times between all regions. Answers of other regions are cached for a minute.</summary>
     public async Task<RegionRtts> AllAsync(RequestState scope)

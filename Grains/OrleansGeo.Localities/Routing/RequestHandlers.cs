@@ -34,9 +34,15 @@ internal sealed class RequestHandlers
     /// <summary>Does the same for a list of system data. A node that has just joined waits until it has them.</summary>
     public void AddListing<TRequest, T>(string name, GatewayServices core, Func<TRequest, Listing<T>> list)
         where TRequest : StoreRequest<Listing<T>> =>
-        Add(name, async (RequestState scope, TRequest request) => core.View.IsEmpty && await core.RefreshSystemAsync(scope) is { } late
-            ? scope.Fail<Listing<T>>(late)
-            : scope.Ok(list(request)));
+        Add(name, async (RequestState scope, TRequest request) =>
+        {
+            if (core.View.IsEmpty && await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return scope.Fail<Listing<T>>(late);
+            }
+
+            return scope.Ok(list(request));
+        });
 
     /// <summary>Returns the handler of a request.</summary>
     public RequestHandler<T> Of<T>(StoreRequest<T> request)

@@ -24,9 +24,10 @@ internal sealed class GroupedWrites(GatewayServices core, PlannedRequests planne
         RequestState scope, IReadOnlyList<RowGroup> groups)
     {
         var part = scope.Fork(scope.Remaining / 2);
-        var written = await (groups is [{ Table: var table }, ..] && table.HasTriggersFor(WriteKind.Put)
+        var writing = groups is [{ Table: var table }, ..] && table.HasTriggersFor(WriteKind.Put)
             ? WriteInTurnAsync(part, table.Id, groups)
-            : WriteAllAsync(part, groups));
+            : WriteAllAsync(part, groups);
+        var written = await writing;
         scope.Join([part]);
         return written;
     }
@@ -80,7 +81,10 @@ internal sealed class GroupedWrites(GatewayServices core, PlannedRequests planne
         PlannedAnswer? answer = null;
         try
         {
-            answer = rows.Length == 0 ? null : await TryAsync(scope, group with { Rows = rows });
+            if (rows.Length > 0)
+            {
+                answer = await TryAsync(scope, group with { Rows = rows });
+            }
         }
         finally
         {

@@ -42,8 +42,12 @@ internal sealed class RowImport(
         }
 
         var (table, error) = await catalog.TableAsync(scope, request.Table);
-        (var writes, error) = table is null ? (request.Writes, error)
-            : await core.Defaults.CompleteBatchAsync(scope, table.Info, request.Writes);
+        var writes = request.Writes;
+        if (table is not null)
+        {
+            (writes, error) = await core.Defaults.CompleteBatchAsync(scope, table.Info, writes);
+        }
+
         if (error is not null)
         {
             return scope.Fail<ImportedRows>(error);
@@ -53,9 +57,12 @@ internal sealed class RowImport(
         while (table is not null)
         {
             await WriteRunsAsync(scope, table);
-            table = await core.FollowSchemaAsync(scope, Array.Find(_errors, GatewayServices.IsOutdated))
-                ? (await catalog.TableAsync(scope, request.Table)).Table
-                : null;
+            if (!await core.FollowSchemaAsync(scope, Array.Find(_errors, GatewayServices.IsOutdated)))
+            {
+                break;
+            }
+
+            table = (await catalog.TableAsync(scope, request.Table)).Table;
         }
 
         await WriteSinglesAsync(scope, await WriteGroupsAsync(scope));
@@ -121,7 +128,16 @@ internal sealed class RowImport(
     private async Task<int> SendFirstAsync(RequestState scope, int from, int to)
     {
         var (anchor, run) = (_sorted.Rows[from].Key, RunOf(_sorted.Rows.AsSpan(from..to)));
-        var end = await (IsByRow(Table) ? FindRecordAsync(scope, anchor) : core.AskAsync(scope, anchor, run));
+        CallEnd end;
+        if (IsByRow(Table))
+        {
+            end = await FindRecordAsync(scope, anchor);
+        }
+        else
+        {
+            end = await core.AskAsync(scope, anchor, run);
+        }
+
         var taken = Take(scope, end, from, to);
         return end.Outcome is RangeOutcome.RunDecided && PlantedBug.Is(SortedRuns.BugIgnoresRecordedRows) ? run.Writes.Length : taken;
     }

@@ -24,7 +24,12 @@ internal static class SortedRuns
     /// <summary>Sends the first run and then the others. After a short run, the rest goes in several parts at once.</summary>
     public static async Task SendAsync(RequestState scope, int from, int to, SendFirstRun sendFirst)
     {
-        var taken = from < to ? await sendFirst(scope, from, to) : 0;
+        if (from >= to)
+        {
+            return;
+        }
+
+        var taken = await sendFirst(scope, from, to);
         var (start, rest) = (from + taken, to - from - taken);
         if (rest <= 0)
         {

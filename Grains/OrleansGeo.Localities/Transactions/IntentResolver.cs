@@ -203,11 +203,18 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     // If an intent is known to be permanently missing, the record is aborted without looking for the intents.
     private async Task AbandonAsync(UnfinishedTransaction due, HlcTimestamp? refutedAt)
     {
-        var record = refutedAt is { } staged
-            ? await recovery.UpdateRecordAsync(
-                core.Host.NewRequest(s_timeout), new(due.Tag, TransactionVerdict.RefuteStaged, staged, [], RequestName.None))
-            : null;
-        record = record is { Status: TransactionStatus.Aborted } ? record : await recovery.DecideAsync(due.Tag, mustEnd: true, s_timeout);
+        TransactionRecord? record = null;
+        if (refutedAt is { } staged)
+        {
+            record = await recovery.UpdateRecordAsync(
+                core.Host.NewRequest(s_timeout), new(due.Tag, TransactionVerdict.RefuteStaged, staged, [], RequestName.None));
+        }
+
+        if (record is not { Status: TransactionStatus.Aborted })
+        {
+            record = await recovery.DecideAsync(due.Tag, mustEnd: true, s_timeout);
+        }
+
         if (record is { Status: TransactionStatus.Committed or TransactionStatus.Aborted } || IsDropped(due.Tag.Anchor))
         {
             due.Commit = record is null ? null : record.CommittedAt;

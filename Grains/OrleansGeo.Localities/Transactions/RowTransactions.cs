@@ -46,9 +46,17 @@ internal sealed class RowTransactions(
         }
 
         var named = IdempotencyTable.NameOf(id, bodyHash);
-        return await (scope.ForwardedAs is { } forwarded ? ExecuteHereAsync(forwarded)
-            : idempotencyKey is not null && isWrite ? idempotency.RunAsync(scope, named, () => ExecuteAsync(named, isNamed: true))
-            : ExecuteAsync(isWrite ? RequestForwarder.NameOf(id) : RequestName.None, isNamed: false));
+        if (scope.ForwardedAs is { } forwarded)
+        {
+            return await ExecuteHereAsync(forwarded);
+        }
+
+        if (idempotencyKey is not null && isWrite)
+        {
+            return await idempotency.RunAsync(scope, named, () => ExecuteAsync(named, isNamed: true));
+        }
+
+        return await ExecuteAsync(isWrite ? RequestForwarder.NameOf(id) : RequestName.None, isNamed: false);
 
         ((Attempt?, GeoError?), ImmutableArray<byte>) Prepare() => (
             Map(scope, request, tables, id, isNamed: idempotencyKey is not null),
@@ -62,11 +70,16 @@ internal sealed class RowTransactions(
                     .Select(table => KeyValuePair.Create(new TableRef(database, table), tables[table]))],
                 isOpen => ExecuteHereAsync(isNamed || isOpen ? name : RequestName.None));
 
-        async Task<GeoResult<TransactionResult>> ExecuteHereAsync(RequestName name) => !name.IsSome ? await attempt(null)
-            : await lookup.FindOutcomeAsync(
-                scope, await MapEarlierAsync(tables, () => EarlierRequest.Of(request, tables, id, scope.Region)), name) is { } known
-                ? Answer(scope, known)
-            : await attempt(name);
+        async Task<GeoResult<TransactionResult>> ExecuteHereAsync(RequestName name)
+        {
+            if (name.IsSome && await lookup.FindOutcomeAsync(
+                scope, await MapEarlierAsync(tables, () => EarlierRequest.Of(request, tables, id, scope.Region)), name) is { } known)
+            {
+                return Answer(scope, known);
+            }
+
+            return await attempt(name.IsSome ? name : null);
+        }
     }
 
     // The versions of one table make the rows of all tables be mapped again.
@@ -107,8 +120,8 @@ internal sealed class RowTransactions(
             return scope.Fail<TransactionResult>(invalid);
         }
 
-        return await lookup.FindOutcomeAsync(scope, earlier, IdempotencyTable.NameOf(named, RequestIds.BodyHash(request))) is { } known
-            ? Answer(scope, known) : scope.Fail<TransactionResult>(invalid);
+        var known = await lookup.FindOutcomeAsync(scope, earlier, IdempotencyTable.NameOf(named, RequestIds.BodyHash(request)));
+        return known is { } outcome ? Answer(scope, outcome) : scope.Fail<TransactionResult>(invalid);
     }
 
     private static GeoResult<TransactionResult> Answer(RequestState scope, PlannedAnswer answer) => answer.Error is { } error
@@ -121,9 +134,12 @@ internal sealed class RowTransactions(
         var (found, at, error) = await transactionReads.ReadAsync(scope, body.KeysRead, from, body.IsStrict);
         if (found is null)
         {
-            return error is null
-                ? await CoordinateAsync(scope, body, RowWrites.Unnamed(core), false)
-                : scope.Fail<TransactionResult>(error);
+            if (error is not null)
+            {
+                return scope.Fail<TransactionResult>(error);
+            }
+
+            return await CoordinateAsync(scope, body, RowWrites.Unnamed(core), false);
         }
 
         scope.AddTimestamp(at);

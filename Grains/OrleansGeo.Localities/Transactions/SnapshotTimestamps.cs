@@ -43,8 +43,16 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
             return null;
         }
 
-        var asked = mustBeCheap ? await JoinNextRoundAsync(database)
-            : await TryAskAsync(scope, database, map, mustBeCheap: false) ? map : null;
+        var asked = map;
+        if (mustBeCheap)
+        {
+            asked = await JoinNextRoundAsync(database);
+        }
+        else if (!await TryAskAsync(scope, database, map, mustBeCheap: false))
+        {
+            return null;
+        }
+
         return asked is null ? null : new(HlcTimestamp.Later(core.Host.Clock, scope.Session), asked.Partitions);
     }
 
@@ -94,8 +102,12 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
     {
         var part = scope.Fork(s_waitMax);
         part.ForgetTables();
-        var answers = PlantedBug.Is(BugTrustsClock) ? []
-            : await part.InParallelAsync(map.Calls, (fork, call) => AskAsync(fork, database, call.Node, call.Ask, mustBeCheap));
+        HlcTimestamp?[] answers = [];
+        if (!PlantedBug.Is(BugTrustsClock))
+        {
+            answers = await part.InParallelAsync(map.Calls, (fork, call) => AskAsync(fork, database, call.Node, call.Ask, mustBeCheap));
+        }
+
         scope.Join([part]);
         return Array.TrueForAll(answers, answer => answer is { } at && core.Host.TryObserve(at));
     }
@@ -112,7 +124,12 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
         _maps.Forget(database, mustBeCheap);
         if (found is null)
         {
-            return mustBeCheap ? null : await AskEachAsync(scope, ask.Parts, HlcTimestamp.Zero);
+            if (mustBeCheap)
+            {
+                return null;
+            }
+
+            return await AskEachAsync(scope, ask.Parts, HlcTimestamp.Zero);
         }
 
         foreach (var part in found.Unanswered.Where(static part => part.Hint.IsSome))
@@ -120,9 +137,12 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
             core.Router.NoteLeaseholder(ask.Parts[part.Position].Range, part.Hint);
         }
 
-        return mustBeCheap && !found.Unanswered.All(part => _maps.IsHere(part.Hint))
-            ? null
-            : await AskEachAsync(scope, [.. found.Unanswered.Select(part => ask.Parts[part.Position])], found.Latest);
+        if (mustBeCheap && !found.Unanswered.All(part => _maps.IsHere(part.Hint)))
+        {
+            return null;
+        }
+
+        return await AskEachAsync(scope, [.. found.Unanswered.Select(part => ask.Parts[part.Position])], found.Latest);
     }
 
     private async Task<RangeOutcome.TimestampsFound?> TryConfirmAsync(RequestState scope, NodeId node, RangeOperation.ConfirmLeases ask)

@@ -41,7 +41,7 @@ namespace OrleansGeo.Localities;
 /// them may still be in flight when it turns out that there are several ranges.
 /// </para>
 /// </summary>
-internal sealed class TransactionCoordinator(
+internal sealed partial class TransactionCoordinator(
     GatewayServices core, IntentResolver resolver, TransactionReads transactionReads, RequestState scope, ITransactionBody body,
     RequestName name, bool isNamed)
 {
@@ -96,8 +96,17 @@ internal sealed class TransactionCoordinator(
         for (var round = 0; !scope.IsOver; round++)
         {
             scope.Whole.DropAnswers();
-            var unlocked = await WriteTurn.AwaitChildrenAsync(core, scope, body.Plan.Writes);
-            if ((unlocked is null ? await AttemptAsync() : Fail(unlocked)) is { } ended)
+            GeoResult<TransactionResult>? result;
+            if (await WriteTurn.AwaitChildrenAsync(core, scope, body.Plan.Writes) is { } unlocked)
+            {
+                result = Fail(unlocked);
+            }
+            else
+            {
+                result = await AttemptAsync();
+            }
+
+            if (result is { } ended)
             {
                 scope.Turn?.End(ended.IsOk);
                 return ended;
@@ -147,7 +156,12 @@ internal sealed class TransactionCoordinator(
 
         // The next holder of a lock might read a global range at a replica that has not yet received the write.
         var isOneWrite = parts is [var only] && scope.Conflicts == 0 && (body.LockedKeys.IsEmpty || !only.Range.IsGlobal);
-        return isOneWrite ? await WriteInOneRangeAsync() : await WriteOverRangesAsync();
+        if (isOneWrite)
+        {
+            return await WriteInOneRangeAsync();
+        }
+
+        return await WriteOverRangesAsync();
     }
 
     private async Task<GeoResult<TransactionResult>?> WriteInOneRangeAsync()
@@ -220,9 +234,12 @@ internal sealed class TransactionCoordinator(
 
         var plan = Request.IsSome ? _intents : TransactionAnchors.AddForLocks(core, _intents, body.ReadOnlyKeys);
         var attempt = Begin(plan.WithSharedLocks(body.ReadOnlyKeys));
-        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.References is null && MayStage)
-            ? await CommitAsync(attempt, null, [])
-            : await EndFailedAttemptAsync(attempt);
+        if (!await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.References is null && MayStage))
+        {
+            return await EndFailedAttemptAsync(attempt);
+        }
+
+        return await CommitAsync(attempt, null, []);
     }
 
     private async Task<GeoResult<TransactionResult>?> ReadFirstAsync(HlcTimestamp from)
@@ -252,7 +269,12 @@ internal sealed class TransactionCoordinator(
         }
 
         // A parent may be newer than the reads. The transaction then commits later, and explicitly.
-        var parents = body.References is { } references ? await references.PrepareAsync(core, scope, scope, read.At) : s_holds;
+        var parents = s_holds;
+        if (body.References is { } references)
+        {
+            parents = await references.PrepareAsync(core, scope, scope, read.At);
+        }
+
         if (parents.Error is not null)
         {
             return EndOrRetry(parents.Error);
@@ -267,11 +289,14 @@ internal sealed class TransactionCoordinator(
         }
 
         var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.References is null && MayStage;
-        return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
+        if (areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
-            && MixedGoals.Of(core.View, [.. body.Plan.Keys, .. body.ReadOnlyKeys]) is null
-            ? await LockReadsAsync(attempt, read.Found)
-            : await CommitAsync(attempt, read.At, read.Found);
+            && MixedGoals.Of(core.View, [.. body.Plan.Keys, .. body.ReadOnlyKeys]) is null)
+        {
+            return await LockReadsAsync(attempt, read.Found);
+        }
+
+        return await CommitAsync(attempt, read.At, read.Found);
     }
 
     // The transaction only reads, and cannot lock its reads. They were all valid at one moment if none has changed since.
@@ -311,20 +336,23 @@ internal sealed class TransactionCoordinator(
         }
         else
         {
-            var refresh = commitAt >= ExpiresAt ? new(false, false, null)
-                : readAt is { } from && (commitAt > from || body.IsStrict)
-                ? await transactionReads.RefreshAsync(
-                    scope, new(body.ReadOnlyKeys, body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict)
-                : s_holds;
+            var refresh = commitAt >= ExpiresAt ? new(false, false, null) : s_holds;
+            if (refresh.Holds && readAt is { } from && (commitAt > from || body.IsStrict))
+            {
+                refresh = await transactionReads.RefreshAsync(
+                    scope, new(body.ReadOnlyKeys, body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict);
+            }
+
             var isRefreshed = refresh is { Holds: true, Error: null };
-            refresh = isRefreshed && body.References is { } references ? await references.ConfirmAsync(core, scope, commitAt) : refresh;
+            if (isRefreshed && body.References is { } references)
+            {
+                refresh = await references.ConfirmAsync(core, scope, commitAt);
+            }
+
             if (!refresh.Holds || refresh.Error is not null)
             {
-                scope.Conflicts++;
-                _atLeast = commitAt;
-                resolver.Abandon(attempt);
                 var isParentGone = isRefreshed && refresh is { MayHoldLater: false, Error: null } && commitAt >= body.References!.SeenFrom;
-                return isParentGone ? await RefuseAsync(OpenBody.Changed) : EndOrRetry(refresh.Error);
+                return await EndOutdatedAttemptAsync(attempt, commitAt, isParentGone, refresh.Error);
             }
 
             if (body.Fence is { } fence && await fence(scope) is { } forbidden)
@@ -337,7 +365,12 @@ internal sealed class TransactionCoordinator(
                 && await scope.Holder!.CheckAsync(scope, body.LockedKeys) is not { Holds: true, Error: null } and var locks)
             {
                 resolver.Abandon(attempt);
-                return locks.Error is null ? await RefuseAsync(body.Plan.FailedCheckOf(locks.Changed)) : EndOrRetry(locks.Error);
+                if (locks.Error is not null)
+                {
+                    return EndOrRetry(locks.Error);
+                }
+
+                return await RefuseAsync(body.Plan.FailedCheckOf(locks.Changed));
             }
 
             var end = await core.AskAsync(scope, attempt.Tag.Anchor, attempt.CommitAt(commitAt));
@@ -360,6 +393,21 @@ internal sealed class TransactionCoordinator(
         }
 
         return Ok(body.Result(commitAt, before, attempt.Created));
+    }
+
+    // The reads or the parents of the attempt are not known to be valid at the timestamp of its commit.
+    private async Task<GeoResult<TransactionResult>?> EndOutdatedAttemptAsync(
+        TransactionAttempt attempt, HlcTimestamp commitAt, bool isParentGone, GeoError? error)
+    {
+        scope.Conflicts++;
+        _atLeast = commitAt;
+        resolver.Abandon(attempt);
+        if (isParentGone)
+        {
+            return await RefuseAsync(OpenBody.Changed);
+        }
+
+        return EndOrRetry(error);
     }
 
     // Ends an attempt that has not written all its intents, or whose record was not committed.
@@ -397,97 +445,11 @@ internal sealed class TransactionCoordinator(
 
         resolver.Abandon(attempt);
         await attempt.FindOutcomeIfSlowedAsync();
-        return attempt.RequestOutcome is { } outcome ? await AnswerFromOutcomeAsync(outcome) : EndOrRetry(attempt.Error);
-    }
-
-    // The attempt is certainly not committed. Its error ends the request; without an error, another attempt follows.
-    private GeoResult<TransactionResult>? EndOrRetry(GeoError? error) => error is null ? null
-        : Fail(error.Kind == GeoErrorKind.OutcomeUnknown ? GatewayServices.Deadline("the transaction was not committed in time") : error);
-
-    // Handles an answer about the whole request.
-    private async Task<GeoResult<TransactionResult>?> AnswerFromOutcomeAsync(CallEnd end)
-    {
-        switch (end.Outcome)
+        if (attempt.RequestOutcome is { } outcome)
         {
-            case RangeOutcome.Written written:
-                return await ReplayAsync(written.Version, written.Answer);
-            case RangeOutcome.RequestMismatch:
-                return Fail(IdempotencyTable.Mismatch);
-            case RangeOutcome.Claimed claimed:
-                await _recovery.DecideAsync(scope, claimed.By, mustEnd: true);
-                return null;
-            case RangeOutcome.Refused refused:
-                return Refused(refused);
-            case RangeOutcome.Moved or RangeOutcome.TooHeavy:
-                return null;
-            case RangeOutcome.TooOld when !_hasRestartedAge && !PlantedBug.Is(BugKeepsOldAge):
-                // The age of an attempt is also the lower bound of its versions, and a transaction may be open for longer than versions
-                // are kept. Its reads may still be recent.
-                scope.RestartAge();
-                (_priority, _hasRestartedAge) = (scope.Began, true);
-                return null;
-            case RangeOutcome.TooOld:
-                return Fail(GatewayServices.Deadline("the write took longer than old versions are kept; nothing was written"));
-            case RangeOutcome.RowsLocked locked:
-                // The attempt has given up its intents, so no reader waits meanwhile.
-                return await WriteTurn.AwaitAsync(core, scope, body.Plan.Writes, locked) is { } error ? Fail(error) : null;
-            default:
-                return Fail(end.Error ?? CatalogReader.Unexpected(end.Outcome));
-        }
-    }
-
-    // With an idempotency key, an earlier attempt may have committed. So a refusal counts only once it is recorded.
-    private async Task<GeoResult<TransactionResult>?> RefuseAsync(RangeOutcome.Refused refusal)
-    {
-        if (!Request.IsSome || (isNamed && body.ChecksAreGuards))
-        {
-            return Refused(refusal);
+            return await AnswerFromOutcomeAsync(outcome);
         }
 
-        var end = await core.AskAsync(scope, Anchor, new RangeOperation.RefuseRequest(Anchor, Request, refusal));
-        return await AnswerFromOutcomeAsync(end);
-    }
-
-    // The transaction is committed, but this node does not have the rows for the answer: read them again.
-    private async Task<GeoResult<TransactionResult>?> ReplayAsync(HlcTimestamp at, ImmutableArray<byte> answer)
-    {
-        Earlier = (at, answer);
-        if (body.ChecksAreGuards)
-        {
-            return Ok(new(at, [], []));
-        }
-
-        // The transaction is committed, so the error must not say that it is not.
-        scope.Whole.DropAnswers();
-        var found = await transactionReads.ReadInputsAsync(scope, body, at);
-        return found is null
-            ? Fail(TransactionRefusals.CommittedWithoutResult(at))
-            : Ok(body.Result(at, found, [.. body.Plan.Keys.Select(key => found[key].Value is null)]));
-    }
-
-    private Key Anchor => body.Plan.Keys[0];
-
-    private HlcTimestamp Later(HlcTimestamp now) => HlcTimestamp.Later(now, HlcTimestamp.Later(_atLeast, scope.Session));
-
-    private GeoResult<TransactionResult> Ok(TransactionResult result)
-    {
-        scope.AddTimestamp(result.CommitTimestamp);
-        return scope.Ok(result, "strong", result.CommitTimestamp);
-    }
-
-    private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(TransactionRefusals.Report(scope, error));
-
-    // The caller may make a new body from the current rows, and run it with the same age.
-    private GeoResult<TransactionResult> Refused(RangeOutcome.Refused refusal)
-    {
-        scope.Conflicts += refusal.Reason == RefusalReason.Check ? 1 : 0;
-        if (refusal == RangeOutcome.Refused.RowExpires && ExpiresAt != HlcTimestamp.Max)
-        {
-            // The next plan must find the row expired.
-            core.Host.TryObserve(ExpiresAt);
-        }
-
-        // Without an idempotency key, a refusal is recorded only to stop earlier attempts at this plan. The request may get another plan.
-        return Fail(body.Refusal(isNamed ? refusal : refusal with { IsRecorded = false }));
+        return EndOrRetry(attempt.Error);
     }
 }

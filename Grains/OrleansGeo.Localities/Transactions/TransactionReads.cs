@@ -75,9 +75,12 @@ internal sealed class TransactionReads(GatewayServices core)
         CallEnd? unexpected = null;
         var missed = HlcTimestamp.Zero;
         var error = await KeysByRange.AskAsync(core, scope, keys, Ask, Take, readsRows: true) ?? ErrorOf(unexpected);
-        return error is null && missed > HlcTimestamp.Zero && !isRepeated
-            ? await ReadRangesAsync(scope, keys, missed, upTo, isRepeated: true)
-            : new(found, readAt, clocks, ranges, error);
+        if (error is null && missed > HlcTimestamp.Zero && !isRepeated)
+        {
+            return await ReadRangesAsync(scope, keys, missed, upTo, isRepeated: true);
+        }
+
+        return new(found, readAt, clocks, ranges, error);
 
         HlcTimestamp UpTo(KeyPart part) => part.Positions.Max(position => upTo(keys[position]));
 

@@ -34,9 +34,12 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     {
         var scope = core.Host.NewRequest(timeout);
         var end = await AskAsync(scope, tag, mustEnd);
-        return end.Outcome is RangeOutcome.TooOld || end.Error is { Code: RangeRequestSender.TableDropped }
-            ? new(tag, TransactionStatus.Aborted, HlcTimestamp.Zero, [], RequestName.None)
-            : await DecideAsync(scope, tag, mustEnd, end);
+        if (end.Outcome is RangeOutcome.TooOld || end.Error is { Code: RangeRequestSender.TableDropped })
+        {
+            return new(tag, TransactionStatus.Aborted, HlcTimestamp.Zero, [], RequestName.None);
+        }
+
+        return await DecideAsync(scope, tag, mustEnd, end);
     }
 
     /// <summary>
@@ -67,9 +70,8 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
         }
 
         // An intent is also missing after it was resolved.
-        return (await AskAsync(scope, tag, mustEnd: false)).Outcome is RangeOutcome.CurrentRecord { Record: var now }
-            ? (now, IsDecided(now) ? null : at)
-            : default;
+        var again = await AskAsync(scope, tag, mustEnd: false);
+        return again.Outcome is RangeOutcome.CurrentRecord { Record: var now } ? (now, IsDecided(now) ? null : at) : default;
 
         static bool IsDecided(TransactionRecord? record) => record is not (null or { Status: TransactionStatus.Staging });
     }
@@ -187,10 +189,15 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
 
     // Keys of dropped tables cannot be checked any more, and need not be: the other keys decide. Only an up-to-date directory shows whether
     // a table was dropped or is still missing there.
-    private async Task<ImmutableArray<Key>> WithoutDroppedAsync(RequestState scope, ImmutableArray<Key> keys) =>
-        keys.All(key => core.Router.Find(core.View, key) is not null) || await core.RefreshSystemAsync(scope) is not null
-            ? keys
-            : keys.RemoveAll(key => core.Router.IsDropped(core.View, key));
+    private async Task<ImmutableArray<Key>> WithoutDroppedAsync(RequestState scope, ImmutableArray<Key> keys)
+    {
+        if (keys.All(key => core.Router.Find(core.View, key) is not null) || await core.RefreshSystemAsync(scope) is not null)
+        {
+            return keys;
+        }
+
+        return keys.RemoveAll(key => core.Router.IsDropped(core.View, key));
+    }
 
     // Null when no intent is known to be missing, and not every range could be asked.
     private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionTag tag, ImmutableArray<Key> listed, HlcTimestamp at)

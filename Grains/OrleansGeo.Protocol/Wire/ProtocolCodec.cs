@@ -128,18 +128,19 @@ internal static partial class ProtocolCodec
     private static RangeOperation.Write ReadRangeOperationWrite(ref CodecReader reader, byte number) => number switch
     {
         PlainWrite => ReadRangeOperationWrite(ref reader),
-        WriteOfRun => (ReadRunRules(ref reader), ReadRangeOperation(ref reader)) is (var rules, RangeOperation.Write write)
-            ? write with { Run = rules }
-            : throw new CodecException("only a write can be a run"),
-        WriteWithExpiry => ReadRangeOperation(ref reader) is RangeOperation.Write write
-            ? write with { Expiry = reader.ReadOptional(ReadRowExpiry), Before = reader.ReadTimestamp() }
-            : throw new CodecException("only a write can have an expiry"),
-        WithAnswer => ReadRangeOperation(ref reader) is RangeOperation.Write write
-            ? write with { Answer = [.. reader.ReadBytes()] }
-            : throw new CodecException("only a write can have an answer"),
+        WriteOfRun when ReadRunRules(ref reader) is var rules => ReadInnerWrite(ref reader, "be a run") with { Run = rules },
+        WriteWithExpiry => ReadInnerWrite(ref reader, "have an expiry") with
+        {
+            Expiry = reader.ReadOptional(ReadRowExpiry),
+            Before = reader.ReadTimestamp(),
+        },
+        WithAnswer => ReadInnerWrite(ref reader, "have an answer") with { Answer = [.. reader.ReadBytes()] },
         WriteWithChecks => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck) },
         _ => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck), ChecksAreGuards = true },
     };
+
+    private static RangeOperation.Write ReadInnerWrite(ref CodecReader reader, string property) =>
+        ReadRangeOperation(ref reader) as RangeOperation.Write ?? throw new CodecException($"only a write can {property}");
 
     private static void WriteCase(CodecWriter writer, RangeOperation.WriteIntents intents)
     {

@@ -35,7 +35,8 @@ internal sealed class DiskScrubber(Node node)
 
         try
         {
-            var bytes = await node.Storage.VerifyAsync(part) ? part.Bytes : 0;
+            var isVerified = await node.Storage.VerifyAsync(part);
+            var bytes = isVerified ? part.Bytes : 0;
             node.Counters.StorageBytesVerified += bytes;
             node.Timers.At(
                 node.Clock.Mono().AddMicros(VerificationPace.RestMicros(PeriodMicros, bytes, roundBytes)),

@@ -24,9 +24,16 @@ internal static class MiddleKey
     {
         var bounds = MvccKey.SpanBounds(span);
         using var stored = storage.OpenDetachedCursor(bounds.Start, bounds.End, isBulk: false);
-        var row = stored.Use(cursor => SizeIfSmall(cursor, bounds)) is { } bytes
-            ? stored.Use(cursor => Walk(cursor, span, bounds, bytes / 2))
-            : await SearchAsync(storage, stored, bounds);
+        Key? row;
+        if (stored.Use(cursor => SizeIfSmall(cursor, bounds)) is { } bytes)
+        {
+            row = stored.Use(cursor => Walk(cursor, span, bounds, bytes / 2));
+        }
+        else
+        {
+            row = await SearchAsync(storage, stored, bounds);
+        }
+
         if (row is not { } key)
         {
             return null;

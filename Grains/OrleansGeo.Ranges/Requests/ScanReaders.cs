@@ -59,7 +59,14 @@ internal sealed class ScanReaders : IDisposable
         var work = _node.Rows.Limits.PieceWork;
         try
         {
-            await (_read.Scan is not null || _read.IsBulk ? _scheduler.ScanWithLowPriorityAsync(Read) : _scheduler.RunBesideAsync(Read));
+            if (_read.Scan is not null || _read.IsBulk)
+            {
+                await _scheduler.ScanWithLowPriorityAsync(Read);
+            }
+            else
+            {
+                await _scheduler.RunBesideAsync(Read);
+            }
         }
         finally
         {

@@ -50,7 +50,12 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
                 unread ??= end.Outcome is RangeOutcome.Found ? null : CatalogReader.Unexpected(end.Outcome);
             });
         core.Host.TryObserve(at);
-        return (error ?? unread) is { } failed ? (null, failed) : await ReadSchemaAsync(scope, database, at);
+        if ((error ?? unread) is { } failed)
+        {
+            return (null, failed);
+        }
+
+        return await ReadSchemaAsync(scope, database, at);
     }
 
     /// <summary>
@@ -77,7 +82,11 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
             .Where(static table => !UnfinishedTables.IsUnlisted(table.Spec.Name) && !DroppedTables.IsKeptName(table.Spec.Name))
             .OrderBy(static table => table.Spec.Name, StringComparer.Ordinal);
         var record = SystemRecords.DecodeDatabase(owner.Value, owner.Version);
-        (record, error) = error is null ? await AddSchemaChangesAsync(scope, record, at) : (record, error);
+        if (error is null)
+        {
+            (record, error) = await AddSchemaChangesAsync(scope, record, at);
+        }
+
         return (error is null ? new(at, record, [.. tables]) : null, error);
     }
 
@@ -142,8 +151,17 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         RequestState scope, string database, HlcTimestamp databaseVersion, HlcTimestamp at, List<FoundValue> tables)
     {
         var isKnown = core.View.Databases.GetValueOrDefault(database)?.Version >= databaseVersion;
-        var error = isKnown ? null : await core.RefreshSystemAsync(scope);
-        error ??= PlantedBug.Is(BugIgnoresDrafts) ? null : await TableWait.AwaitPublicationAsync(core, scope, database);
+        GeoError? error = null;
+        if (!isKnown)
+        {
+            error = await core.RefreshSystemAsync(scope);
+        }
+
+        if (!PlantedBug.Is(BugIgnoresDrafts))
+        {
+            error ??= await TableWait.AwaitPublicationAsync(core, scope, database);
+        }
+
         if (error is null && DraftCommit.IsAnyBetween(core.View, at) && !PlantedBug.Is(BugIgnoresDrafts))
         {
             (var dropped, error) = await reader.ScanAsync(scope, SystemKeys.DroppedTables, at);

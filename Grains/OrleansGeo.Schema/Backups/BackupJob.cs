@@ -50,9 +50,20 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
             return new(job with { Failure = failure });
         }
 
-        var step = !state.HasHeaders ? await WriteHeadersAsync(job, state)
-            : state.Parts.Any(static part => !part.Progress.IsDone) ? await ExportAsync(job, state)
-            : await WriteManifestAsync(scope, job, state);
+        JobStep step;
+        if (!state.HasHeaders)
+        {
+            step = await WriteHeadersAsync(job, state);
+        }
+        else if (state.Parts.Any(static part => !part.Progress.IsDone))
+        {
+            step = await ExportAsync(job, state);
+        }
+        else
+        {
+            step = await WriteManifestAsync(scope, job, state);
+        }
+
         return step.IsWaiting && step.Job is { Failure: null } && IsTooLate(state)
             ? new(step.Job with { Failure = $"the rows of its moment are no longer kept, and it was still waiting: {step.Job.Waits}" })
             : step;

@@ -19,12 +19,18 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         }
 
         var error = BackupNames.Check(name, "name") ?? CheckRegions(source, database.Spec) ?? await CheckFreeAsync(scope, spec.Backup);
-        (var based, error) = error is null && spec.Base is not null
-            ? await catalog.ReadBaseAsync(scope, new(location, spec.Base))
-            : (null, error);
-        (var schema, error) = error is null
-            ? await catalog.ChooseMomentAsync(scope, source.Database, source.Tables, spec.At)
-            : (null, error);
+        BackupManifest? based = null;
+        if (error is null && spec.Base is not null)
+        {
+            (based, error) = await catalog.ReadBaseAsync(scope, new(location, spec.Base));
+        }
+
+        if (error is not null)
+        {
+            return (null, error);
+        }
+
+        (var schema, error) = await catalog.ChooseMomentAsync(scope, source.Database, source.Tables, spec.At);
         if (schema is null
             || (error = CheckTables(source, schema) ?? (based is null ? null : _bases.Check(location, based, schema))) is not null)
         {
@@ -45,7 +51,12 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             return (null, refused);
         }
 
-        (var known, error) = based is null ? default : await _bases.ChooseAsync(scope, location, based, parts);
+        HashSet<long>? known = null;
+        if (based is not null)
+        {
+            (known, error) = await _bases.ChooseAsync(scope, location, based, parts);
+        }
+
         if (error is not null)
         {
             return (null, error);

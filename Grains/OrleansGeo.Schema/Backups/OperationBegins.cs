@@ -39,7 +39,12 @@ internal sealed class OperationBegins(GatewayServices core, CatalogReader reader
             scope.Tables = null;
             var view = core.View;
             (var planned, error) = await plan(id, reserved.Count > 0 ? reserved.First : CatalogChanges.NextId(before!));
-            (var after, error) = planned is null ? (null, error) : await ReadCounterAsync(scope);
+            if (planned is null)
+            {
+                return (null, error);
+            }
+
+            (var after, error) = await ReadCounterAsync(scope);
             if (after is null)
             {
                 return (null, error);
@@ -87,6 +92,7 @@ internal sealed class OperationBegins(GatewayServices core, CatalogReader reader
     private async Task<(FoundValue? Counter, GeoError? Error)> ReadCounterAsync(RequestState scope)
     {
         var (found, error) = await reader.ReadAsync(scope, SystemKeys.NextId);
-        return (error ?? await core.RefreshSystemAsync(scope)) is { } failed ? (null, failed) : (found!.Values[0], null);
+        error ??= await core.RefreshSystemAsync(scope);
+        return error is null ? (found!.Values[0], null) : (null, error);
     }
 }

@@ -291,8 +291,13 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             return (known, null);
         }
 
-        return await core.RefreshSystemAsync(scope) is { } error ? (null, error)
-            : core.Router.ById(core.View, new(id)) is { } found ? (found, null)
+        if (await core.RefreshSystemAsync(scope) is { } error)
+        {
+            return (null, error);
+        }
+
+        return core.Router.ById(core.View, new(id)) is { } found
+            ? (found, null)
             : (null, new(GeoErrorKind.NotFound, "range-not-found", $"there is no range {id}", "range"));
     }
 

@@ -69,7 +69,12 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
         }
 
         var (nodeRows, error) = await catalog.ScanAsync(scope, SystemKeys.Nodes);
-        var (nameRows, unread) = error is null ? await catalog.ScanAsync(scope, SystemKeys.NodeNamesFrom(join.Name)) : ([], error);
+        if (error is not null)
+        {
+            return new(error);
+        }
+
+        var (nameRows, unread) = await catalog.ScanAsync(scope, SystemKeys.NodeNamesFrom(join.Name));
         if (unread is not null)
         {
             return new(unread);

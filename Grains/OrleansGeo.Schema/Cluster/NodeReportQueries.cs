@@ -23,10 +23,17 @@ internal sealed class NodeReportQueries(
         return new([.. nodes.Zip(answers, static (node, answer) => new ReportedNode(node, answer.Value, answer.Gap))]);
     }
 
-    public async Task<NodeReport> ReportAsync(bool withSlowRequests) => new(
-        ClusterQueries.Version, MeasureUsage(),
-        Reporter.Process is { } process ? await core.Host.RunBesideAsync(process.MeasureUsage) : null, slow.SlowMs,
-        withSlowRequests ? slow.Latest() : []);
+    public async Task<NodeReport> ReportAsync(bool withSlowRequests)
+    {
+        var usage = MeasureUsage();
+        ProcessUsage? processUsage = null;
+        if (Reporter.Process is { } process)
+        {
+            processUsage = await core.Host.RunBesideAsync(process.MeasureUsage);
+        }
+
+        return new(ClusterQueries.Version, usage, processUsage, slow.SlowMs, withSlowRequests ? slow.Latest() : []);
+    }
 
     public async Task<GeoResult<NodeDiagnostics>> DiagnoseAsync(RequestState scope, string? name)
     {
@@ -41,8 +48,12 @@ internal sealed class NodeReportQueries(
         }
 
         IGeoStore peer = new PeerStore(core, scope, other.Id);
-        var answer = core.Host.IsLive(other.Id) && !scope.IsOver
-            ? await peer.GetNodeDiagnosticsAsync(null, new(scope.Remaining), CancellationToken.None) : null;
+        GeoResult<NodeDiagnostics>? answer = null;
+        if (core.Host.IsLive(other.Id) && !scope.IsOver)
+        {
+            answer = await peer.GetNodeDiagnosticsAsync(null, new(scope.Remaining), CancellationToken.None);
+        }
+
         return answer?.Value is { } details
             ? scope.Ok(details)
             : scope.Fail<NodeDiagnostics>(new(
@@ -59,8 +70,14 @@ internal sealed class NodeReportQueries(
     private async Task<NodeDiagnostics> DiagnoseSelfAsync()
     {
         var process = Reporter.Process;
-        var metrics = process is null ? null : await RenderMetricsAsync(process);
-        var warnings = process is null ? [] : await core.Host.RunBesideAsync(process.ListWarnings);
+        string? metrics = null;
+        ImmutableArray<LoggedWarning> warnings = [];
+        if (process is not null)
+        {
+            metrics = await RenderMetricsAsync(process);
+            warnings = await core.Host.RunBesideAsync(process.ListWarnings);
+        }
+
         var replicas = Reporter.DescribeReplicas(ReplicasMax + 1);
         return new(
             process?.Settings ?? [], warnings, replicas.Length > ReplicasMax ? replicas[..ReplicasMax] : replicas,

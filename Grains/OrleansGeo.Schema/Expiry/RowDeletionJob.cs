@@ -34,9 +34,20 @@ internal sealed class RowDeletionJob(
         var state = RowDeletionState.Decode(operation.Job!.Data.AsSpan());
         var job = operation.Job with { Examined = Math.Max(operation.Job.Examined, _deleted.GetValueOrDefault(operation.Id)) };
         var table = core.View.Dropped.ContainsKey(state.TableId) ? null : core.View.TableOf(state.TableId)?.Info;
-        var step = operation.State == OperationState.Cancelling ? new(job) { IsLast = true }
-            : FindObstacle(table, state) is { } failure ? new(job with { Failure = failure }) { IsLast = true }
-            : await DeleteAsync(scope, operation, job, table!, state);
+        JobStep step;
+        if (operation.State == OperationState.Cancelling)
+        {
+            step = new(job) { IsLast = true };
+        }
+        else if (FindObstacle(table, state) is { } failure)
+        {
+            step = new(job with { Failure = failure }) { IsLast = true };
+        }
+        else
+        {
+            step = await DeleteAsync(scope, operation, job, table!, state);
+        }
+
         foreach (var id in _deleted.Keys.Where(id => core.View.Operations.GetValueOrDefault(id) is not { HasEnded: false }).ToArray())
         {
             _deleted.Remove(id);

@@ -37,9 +37,17 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
         }
 
         Key[] places = [.. rows.SelectMany(static row => row.Places)];
-        return bound is not ReadBound.StrongRead ? await StaleAsync(scope, ranges, ranges.Holding(places), bound)
-            : Array.Exists(rows, static row => row.HasSeveralPlaces) ? new(await SearchAsync(scope, ranges, rows, places))
-            : new(Strong(ranges, ranges.Holding(places)));
+        if (bound is not ReadBound.StrongRead)
+        {
+            return await StaleAsync(scope, ranges, ranges.Holding(places), bound);
+        }
+
+        if (Array.Exists(rows, static row => row.HasSeveralPlaces))
+        {
+            return new(await SearchAsync(scope, ranges, rows, places));
+        }
+
+        return new(Strong(ranges, ranges.Holding(places)));
     }
 
     /// <summary>Plans the first page, or the page of a token. Further ranges are read one by one while the page is not full.</summary>
@@ -77,8 +85,16 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
             return planned with { Work = work };
         }
 
-        var rowReads = bound is ReadBound.StrongRead ? new(ranges.Read(rows))
-            : await StaleAsync(scope, ranges, ranges.Holding(rows), bound);
+        Planned rowReads;
+        if (bound is ReadBound.StrongRead)
+        {
+            rowReads = new(ranges.Read(rows));
+        }
+        else
+        {
+            rowReads = await StaleAsync(scope, ranges, ranges.Holding(rows), bound);
+        }
+
         return rowReads.Work is { } more ? planned with { Work = RequestWork.Then(work, more) } : rowReads;
     }
 
@@ -137,7 +153,17 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
     private async Task<Planned> StaleAsync(
         RequestState scope, ExplainedRanges ranges, ImmutableArray<RangeDescriptor> asked, ReadBound bound)
     {
-        var (pin, error) = bound is ReadBound.Bounded bounded ? await pins.BoundedAsync(bounded, asked, scope) : pins.Named(bound, scope);
+        FixedReadTimestamp pin;
+        GeoError? error;
+        if (bound is ReadBound.Bounded bounded)
+        {
+            (pin, error) = await pins.BoundedAsync(bounded, asked, scope);
+        }
+        else
+        {
+            (pin, error) = pins.Named(bound, scope);
+        }
+
         return error is { Kind: not GeoErrorKind.TooFresh } invalid ? Planned.Refused(invalid)
             : error is null && ranges.ReadAt(asked, pins, pin) is { } work ? new(work)
             : new(RequestWork.None, null, (error ?? pins.TooFresh(HlcTimestamp.Zero)).Detail);

@@ -52,10 +52,17 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow)
         {
-            return RowMapper.TryMap(table, write, s_id, out var key, out var mapped) is { } invalid ? Planned.Refused(invalid)
-                : RowLayout.Of(table).IsReadBefore(write)
-                    ? await PlaceAsync(scope, ranges, PlannedRequest.Of(write, StepWrite.Of(table, key, mapped)), isNamed, age)
-                : new(ranges.Write([mapped.Key]));
+            if (RowMapper.TryMap(table, write, s_id, out var key, out var mapped) is { } invalid)
+            {
+                return Planned.Refused(invalid);
+            }
+
+            if (RowLayout.Of(table).IsReadBefore(write))
+            {
+                return await PlaceAsync(scope, ranges, PlannedRequest.Of(write, StepWrite.Of(table, key, mapped)), isNamed, age);
+            }
+
+            return new(ranges.Write([mapped.Key]));
         }
 
         if (SingleRegionFastPath.TryPlan(table, write, s_id, (core.Host.Self.Region, scope.Region), isNamed, out var first) is { } refused)
@@ -96,9 +103,12 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         if (PlannedRequest.IsFor(request, tables))
         {
             var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
-            return PlannedRequest.TryMap(request, tables, s_id, region, out var rows) is { } refused
-                ? Planned.Refused(refused)
-                : await PlaceAsync(scope, ranges, rows, isNamed, age);
+            if (PlannedRequest.TryMap(request, tables, s_id, region, out var rows) is { } refused)
+            {
+                return Planned.Refused(refused);
+            }
+
+            return await PlaceAsync(scope, ranges, rows, isNamed, age);
         }
 
         if (TransactionMapper.TryMap(request, tables, s_id, out var mapped) is { } invalid)

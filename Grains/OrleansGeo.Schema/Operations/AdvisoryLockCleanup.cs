@@ -68,7 +68,8 @@ internal sealed class AdvisoryLockCleanup(GatewayServices core, Func<string, Tas
             }
 
             var unwanted = await FindUnwantedAsync(table, rows);
-            quiet += unwanted.Count > 0 && await core.Advisory.Records.ReleaseAsync(core.Host.NewRequest(s_timeout), unwanted) ? 0 : 1;
+            var hasReleased = unwanted.Count > 0 && await core.Advisory.Records.ReleaseAsync(core.Host.NewRequest(s_timeout), unwanted);
+            quiet += hasReleased ? 0 : 1;
             if ((watch.Rest = rest) is null)
             {
                 return;
@@ -125,12 +126,19 @@ internal sealed class AdvisoryLockCleanup(GatewayServices core, Func<string, Tas
 
         var node = entries[0].Name.Owner.Node;
         var question = new RangeOperation.FindLockOwners([.. entries.Select(static entry => entry.Name.Owner.Id)], null);
-        var call = core.Host.IsLive(node) && !PlantedBug.Is(BugKeepsLateEntries)
-            ? await core.Host.CallAsync(node, SystemKeys.RangeId, question, s_timeout, CancellationToken.None)
-            : default;
-        var wanted = (call.Outcome as RangeOutcome.LockOwnersFound)?.Owners.Select(static owner => owner.Id).ToHashSet();
-        return wanted is null ? []
-            : await WithoutDraftsAsync(entries.FindAll(entry => !wanted.Contains(entry.Name.Owner.Id)), isRevoked: false);
+        if (!core.Host.IsLive(node) || PlantedBug.Is(BugKeepsLateEntries))
+        {
+            return [];
+        }
+
+        var call = await core.Host.CallAsync(node, SystemKeys.RangeId, question, s_timeout, CancellationToken.None);
+        if (call.Outcome is not RangeOutcome.LockOwnersFound found)
+        {
+            return [];
+        }
+
+        var wanted = found.Owners.Select(static owner => owner.Id).ToHashSet();
+        return await WithoutDraftsAsync(entries.FindAll(entry => !wanted.Contains(entry.Name.Owner.Id)), isRevoked: false);
     }
 
     // A draft without rows is published after its session has confirmed it, and has no intent for which the next holder would wait. The

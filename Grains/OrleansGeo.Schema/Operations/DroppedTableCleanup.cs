@@ -70,7 +70,8 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
 
         for (var round = 0; !scope.IsOver; round++)
         {
-            if (await (HasDatabase(table.Info.Database) ? IsFinishedAsync(scope, table.Info) : IsClosedAsync(scope, table.Info)))
+            var check = HasDatabase(table.Info.Database) ? IsFinishedAsync(scope, table.Info) : IsClosedAsync(scope, table.Info);
+            if (await check)
             {
                 await RemoveAsync(scope, table);
                 return;

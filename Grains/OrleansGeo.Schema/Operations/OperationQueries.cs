@@ -43,14 +43,23 @@ internal sealed class OperationQueries(GatewayServices core, CatalogCommit commi
             }
 
             var operation = OperationRecord.Decode(bytes, found[0].Version);
-            return Refuse(operation, command) is { } refused ? (null, refused)
-                : command == OperationCommand.Cancel && operation.Job is not null ? (PlanCancel(operation), null)
-                : command == OperationCommand.Cancel ? operation.Index is null
-                    ? await changes.PlanUndoAsync(scope, operation) : (IndexRequests.PlanUndo(operation, core.Host.Clock), null)
-                : (new([OperationRecords.Write(operation with
-                {
-                    State = command == OperationCommand.Pause ? OperationState.Paused : OperationState.Running,
-                })]), null);
+            if (Refuse(operation, command) is { } refused)
+            {
+                return (null, refused);
+            }
+
+            if (command != OperationCommand.Cancel)
+            {
+                var state = command == OperationCommand.Pause ? OperationState.Paused : OperationState.Running;
+                return (new([OperationRecords.Write(operation with { State = state })]), null);
+            }
+
+            if (operation.MovesData)
+            {
+                return await changes.PlanUndoAsync(scope, operation);
+            }
+
+            return (operation.Job is not null ? PlanCancel(operation) : IndexRequests.PlanUndo(operation, core.Host.Clock), null);
         }));
     }
 

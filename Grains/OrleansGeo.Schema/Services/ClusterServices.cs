@@ -21,10 +21,16 @@ internal sealed class ClusterServices
         handlers.AddLocal("latencies", (ListLatencies _) => cluster.Latencies());
         handlers.AddLocal("survival", (GetSurvival _) => survival.Report());
         handlers.Add("readiness", async (RequestState scope, GetReadiness _) => scope.Ok(await cluster.ReadinessAsync(scope)));
-        handlers.Add("ranges", async (RequestState scope, ListRanges request) => request.Table is not { } table
-            ? scope.Ok(cluster.Ranges(null))
-            : CatalogServices.Describe(
-                scope, await catalog.Reader.TableToDescribeAsync(scope, table, ReadBound.Strong), record => cluster.Ranges(record.Info)));
+        handlers.Add("ranges", async (RequestState scope, ListRanges request) =>
+        {
+            if (request.Table is not { } table)
+            {
+                return scope.Ok(cluster.Ranges(null));
+            }
+
+            var found = await catalog.Reader.TableToDescribeAsync(scope, table, ReadBound.Strong);
+            return CatalogServices.Describe(scope, found, record => cluster.Ranges(record.Info));
+        });
         handlers.Add("split", (RequestState scope, SplitRange request) => cluster.SplitAsync(scope, request.Range, request.At));
         handlers.Add("transfer-leader", (RequestState scope, TransferLeader request) =>
             cluster.TransferAsync(scope, request.Range, request.Node));

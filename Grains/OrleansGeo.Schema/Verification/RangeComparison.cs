@@ -58,7 +58,12 @@ internal sealed class RangeComparison(GatewayServices core, KnownDifferences kno
         var end = VersionPosition.Before(range.Span.Intersect(listed.Span).End);
         var first = replicas.Count == 0 ? NodeId.None : replicas[round % replicas.Count];
         var isLast = round >= RoundsMax || !first.IsSome;
-        var answer = first.IsSome ? await AskAsync(scope, range, first, new(new(Position, end, since, HlcTimestamp.Max), true)) : null;
+        RangeOutcome? answer = null;
+        if (first.IsSome)
+        {
+            answer = await AskAsync(scope, range, first, new(new(Position, end, since, HlcTimestamp.Max), true));
+        }
+
         if (answer is not RangeOutcome.Digested piece)
         {
             if (isLast && !scope.IsOver)

@@ -52,15 +52,24 @@ internal static class MvccKey
         }
 
         var key = EscapedKey.Read(prefix[1..], out var length);
-        return length == prefix.Length - 1
-            ? key
-            : throw new CodecException($"a version's storage key has {prefix.Length - 1 - length} bytes too many");
+        if (length != prefix.Length - 1)
+        {
+            throw new CodecException($"a version's storage key has {prefix.Length - 1 - length} bytes too many");
+        }
+
+        return key;
     }
 
     /// <summary>A version's storage key without its timestamp.</summary>
-    public static ReadOnlySpan<byte> PrefixOf(ReadOnlySpan<byte> storageKey) => storageKey.Length > TimestampLength
-        ? storageKey[..^TimestampLength]
-        : throw new CodecException("a version's storage key is too short");
+    public static ReadOnlySpan<byte> PrefixOf(ReadOnlySpan<byte> storageKey)
+    {
+        if (storageKey.Length <= TimestampLength)
+        {
+            throw new CodecException("a version's storage key is too short");
+        }
+
+        return storageKey[..^TimestampLength];
+    }
 
     /// <summary>The timestamp in a version's storage key.</summary>
     public static HlcTimestamp TimestampOf(ReadOnlySpan<byte> storageKey) =>

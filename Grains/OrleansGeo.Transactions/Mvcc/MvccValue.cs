@@ -43,9 +43,14 @@ internal readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombsto
 
     /// <summary>True if the stored form is a tombstone, false if it is a value.</summary>
     /// <exception cref="CodecException">It is neither.</exception>
-    public static bool IsStoredTombstone(ReadOnlySpan<byte> stored) => stored.IsEmpty
-        ? throw new CodecException("a version is empty")
-        : (stored[0], stored.Length) switch
+    public static bool IsStoredTombstone(ReadOnlySpan<byte> stored)
+    {
+        if (stored.IsEmpty)
+        {
+            throw new CodecException("a version is empty");
+        }
+
+        return (stored[0], stored.Length) switch
         {
             (ValueKind, _) => false,
             (TombstoneKind, 1) => true,
@@ -53,6 +58,7 @@ internal readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombsto
             (TransactionTombstoneKind, TransactionId.Length + 1) => true,
             _ => throw UnknownKind(stored[0], stored.Length),
         };
+    }
 
     /// <summary>The value's bytes in the stored form of a value.</summary>
     public static ReadOnlySpan<byte> StoredBytes(ReadOnlySpan<byte> stored) =>

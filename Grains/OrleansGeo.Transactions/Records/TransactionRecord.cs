@@ -128,10 +128,18 @@ internal sealed record TransactionRecord(
 
         return new(tag, status, reader.ReadTimestamp(), reader.ReadKeys(), RequestName.Read(ref reader))
         {
-            Spans = version == KeysVersion ? [] : [.. reader.ReadKeys().Chunk(2).Select(static bounds => bounds is [var start, var end]
-                ? new KeySpan(start, end)
-                : throw new CodecException("a span of a transaction record has no end"))],
+            Spans = version == KeysVersion ? [] : [.. reader.ReadKeys().Chunk(2).Select(SpanOf)],
         };
+
+        static KeySpan SpanOf(Key[] bounds)
+        {
+            if (bounds is not [var start, var end])
+            {
+                throw new CodecException("a span of a transaction record has no end");
+            }
+
+            return new(start, end);
+        }
     }
 
     /// <summary>Reads the stored form.</summary>

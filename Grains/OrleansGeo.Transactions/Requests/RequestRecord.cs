@@ -83,7 +83,12 @@ internal static class RequestRecordKey
 
         var anchor = EscapedKey.Read(storageKey[1..], out var length);
         var id = storageKey[(1 + length)..];
-        return id.IsEmpty ? throw new CodecException("a request record's storage key has no request id") : (anchor, id.ToArray());
+        if (id.IsEmpty)
+        {
+            throw new CodecException("a request record's storage key has no request id");
+        }
+
+        return (anchor, id.ToArray());
     }
 
     /// <summary>Bounds of all records anchored in a key span. Records move with their anchors when a range splits.</summary>

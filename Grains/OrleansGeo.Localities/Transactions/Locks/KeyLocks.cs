@@ -56,8 +56,13 @@ internal sealed class KeyLocks(
     {
         // A row that is skipped for one of its values must leave no lock. So none is needed before all are there.
         var (skipped, error) = await ExcludeChildrenAsync(scope, table, wanted, waiting, isNeeded: false);
+        if (error is not null)
+        {
+            return (skipped, error);
+        }
+
         var taken = wanted.Where(row => !skipped.Contains(row.Key)).ToDictionary();
-        (var found, error) = error is null ? await reads.ReadAsync(scope, transaction, taken) : (null, error);
+        (var found, error) = await reads.ReadAsync(scope, transaction, taken);
         if (found is null)
         {
             return (skipped, error);

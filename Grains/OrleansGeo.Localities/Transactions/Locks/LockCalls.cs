@@ -79,7 +79,11 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
                     return result with { Error = LockErrors.TimedOut(core.View, asked[0]) };
                 case RangeOutcome.LockPassed when !scope.IsOver:
                     // The release of an earlier holder is on its way, or will follow its commit.
-                    await (passes++ == 0 ? Task.CompletedTask : core.BackOffAsync(scope, passes));
+                    if (passes++ > 0)
+                    {
+                        await core.BackOffAsync(scope, passes);
+                    }
+
                     break;
                 default:
                     return result with { Error = ErrorOf(end) };
@@ -228,9 +232,16 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
             {
                 var waitMs = waits ? LockWaits.NextMs(isFirst: met is null, holder.Timeout - core.Host.Time.GetElapsedTime(started)) : 0;
                 var call = holder.NextCall(keys, request, waitMs);
-                var end = grantor.Node.IsSome
-                    ? await SendToNodeAsync(scope, grantor.Node, call)
-                    : await new RangeRequestSender(core, scope, keys[0], before: false, call).RunAsync();
+                CallEnd end;
+                if (grantor.Node.IsSome)
+                {
+                    end = await SendToNodeAsync(scope, grantor.Node, call);
+                }
+                else
+                {
+                    end = await new RangeRequestSender(core, scope, keys[0], before: false, call).RunAsync();
+                }
+
                 var node = grantor.Node.IsSome ? grantor.Node : end.Outcome is null ? core.LeaseholderHint(grantor.Range) : scope.ServedBy;
                 holder.NoteGrantor(node);
                 if (!waits || end.Outcome is not RangeOutcome.RowsLocked { Locks: [var blocking, ..] } locked)

@@ -288,9 +288,10 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
         var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
         request = request with { ReadAt = at };
-        var (answers, locked, error) = await (Follower.TryBegin(keys, request)
+        var locking = Follower.TryBegin(keys, request)
             ? Follower.LockAsync(scope, keys, rows[keys[0]], request)
-            : new LockCalls(core, holder, request).LockAsync(scope, keys));
+            : new LockCalls(core, holder, request).LockAsync(scope, keys);
+        var (answers, locked, error) = await locking;
         foreach (var key in locked ?? Enumerable.Empty<Key>())
         {
             _locks.Skip(new(key, request.Strength));

@@ -43,9 +43,12 @@ internal readonly struct ParentLocks(GatewayServices core, LockHolder holder)
         var view = core.View;
         var byPlace = keys.ToLookup(key => IsGlobal(view, key));
         var here = await new LockCalls(core, holder, s_share).LockOnNodesAsync(scope, byPlace[true], [core.Host.Self.Id]);
-        return here.Error is not null
-            ? here
-            : await new LockCalls(core, holder, s_share with { ReadAt = readAt }).LockAtOnceAsync(scope, [.. byPlace[false]]);
+        if (here.Error is not null)
+        {
+            return here;
+        }
+
+        return await new LockCalls(core, holder, s_share with { ReadAt = readAt }).LockAtOnceAsync(scope, [.. byPlace[false]]);
     }
 
     /// <summary>Locks keys of global parents on all nodes, unless it has done so before.</summary>

@@ -52,9 +52,12 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
         return (await RepeatAsync(core, holder, scope, async () =>
         {
             var removed = await new LockCalls(core, holder, new(LockStrength.Update)).LockAsync(scope, needed[LockStrength.Update]);
-            return removed.Error is not null
-                ? removed
-                : await new LockCalls(core, holder, new(LockStrength.NoKeyUpdate)).LockAsync(scope, needed[LockStrength.NoKeyUpdate]);
+            if (removed.Error is not null)
+            {
+                return removed;
+            }
+
+            return await new LockCalls(core, holder, new(LockStrength.NoKeyUpdate)).LockAsync(scope, needed[LockStrength.NoKeyUpdate]);
         })).Error;
     }
 
@@ -70,8 +73,13 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
         var keys = await core.RunAsync(writes.Length > LockCalls.KeysPerCall, () => writes
             .Where(write => write.LockStrength == LockStrength.Update && ParentLocks.IsReferenced(view, write.Key))
             .Select(static write => write.Key).ToArray());
-        var holder = keys.Length == 0 ? null : HolderOf(core, scope);
-        return holder is null ? null : (await RepeatAsync(
+        if (keys.Length == 0)
+        {
+            return null;
+        }
+
+        var holder = HolderOf(core, scope);
+        return (await RepeatAsync(
             core, holder, scope, () => new ParentLocks(core, holder).ExcludeChildrenAsync(scope, keys, LockWaiting.Wait))).Error;
     }
 

@@ -67,9 +67,16 @@ internal sealed class OpenBody : ITransactionBody
             return new(readAt, found, null, null);
         }
 
-        var error = await (_transaction.Nearby is null
-            ? _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), readAt, at, false)
-            : ValidateAsync(scope, at));
+        GeoError? error;
+        if (_transaction.Nearby is null)
+        {
+            error = await _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), readAt, at, false);
+        }
+        else
+        {
+            error = await ValidateAsync(scope, at);
+        }
+
         _conflict = error is { Kind: GeoErrorKind.Conflict } ? error : null;
         return _conflict is null ? new(at, found, null, error) : new(at, [], Changed, null);
     }
@@ -86,7 +93,12 @@ internal sealed class OpenBody : ITransactionBody
         }
 
         var parts = await _transaction.Nearby!.DivideAsync(new(ReadOnlyKeys, Spans, null), from);
-        return parts.Count == 1 ? null : await ConfirmAtAsync(scope, parts.Max(static part => part.From));
+        if (parts.Count == 1)
+        {
+            return null;
+        }
+
+        return await ConfirmAtAsync(scope, parts.Max(static part => part.From));
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)
@@ -126,13 +138,24 @@ internal sealed class OpenBody : ITransactionBody
         RequestState[] parts = [scope.Fork(), scope.Fork()];
         var parents = References is null ? null : parts[0].FinishAsync(References.PrepareAsync(_core, scope, parts[0], at));
         var error = await parts[1].FinishAsync(RefreshNearbyReadsAsync(parts[1], at));
-        var unshared = parents is null ? null : (await parents).Error;
+        if (parents is not null && (await parents).Error is { } unshared)
+        {
+            error ??= unshared;
+        }
+
         scope.Join(parts);
-        return error ?? unshared;
+        return error;
     }
 
-    private async Task<GeoError?> ConfirmAtAsync(RequestState scope, HlcTimestamp at) =>
-        at >= ExpiresAt ? Refusal(RangeOutcome.Refused.RowExpires) : await RefreshNearbyReadsAsync(scope, at);
+    private async Task<GeoError?> ConfirmAtAsync(RequestState scope, HlcTimestamp at)
+    {
+        if (at >= ExpiresAt)
+        {
+            return Refusal(RangeOutcome.Refused.RowExpires);
+        }
+
+        return await RefreshNearbyReadsAsync(scope, at);
+    }
 
     // Rows are locked only now, so the transaction must not have missed anything that an earlier holder has written.
     private Task<GeoError?> RefreshNearbyReadsAsync(RequestState scope, HlcTimestamp to) => PlantedBug.Is(BugTrustsNearbyReads)

@@ -91,9 +91,16 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         var (changed, writer) = (default(Key?), default(OtherWriter));
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
-            var refresh = await (transaction.Nearby is { } nearby
-                ? RefreshInPartsAsync(scope, nearby, reads, from, to, isNewest)
-                : transactionReads.RefreshAsync(scope, reads, from, to, isNewest));
+            Refreshed refresh;
+            if (transaction.Nearby is { } nearby)
+            {
+                refresh = await RefreshInPartsAsync(scope, nearby, reads, from, to, isNewest);
+            }
+            else
+            {
+                refresh = await transactionReads.RefreshAsync(scope, reads, from, to, isNewest);
+            }
+
             if (refresh.Error is not null || refresh.Holds)
             {
                 return refresh.Error;
@@ -141,10 +148,15 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     /// Lets a transaction read a table that may have got its first rows after its timestamp. Returns null, or the error that ends it.
     /// <see cref="NearbyReads"/> does that for every change of a table.
     /// </summary>
-    public async ValueTask<GeoError?> ReachAsync(RequestState scope, OpenTransaction transaction, TableInfo table) =>
-        transaction.Nearby is null && transaction.ReadAt < table.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled)
-            ? await MoveTimestampAsync(scope, transaction, table.FilledAt)
-            : null;
+    public async ValueTask<GeoError?> ReachAsync(RequestState scope, OpenTransaction transaction, TableInfo table)
+    {
+        if (transaction.Nearby is null && transaction.ReadAt < table.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled))
+        {
+            return await MoveTimestampAsync(scope, transaction, table.FilledAt);
+        }
+
+        return null;
+    }
 
     /// <summary>Does <see cref="TransactionReads.ReadRangesAsync"/> at the replicas from which a transaction reads.</summary>
     public Task<RangeReads> ReadRangesAsync(

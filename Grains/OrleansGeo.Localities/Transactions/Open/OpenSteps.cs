@@ -173,9 +173,12 @@ internal sealed class OpenSteps(
             return Fail(scope, unmapped);
         }
 
-        return await ApplyAsync(scope, transaction, writes, given, caller) is { } refused
-            ? Fail(scope, refused)
-            : Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(static write => write.Row.Key)]));
+        if (await ApplyAsync(scope, transaction, writes, given, caller) is { } refused)
+        {
+            return Fail(scope, refused);
+        }
+
+        return Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(static write => write.Row.Key)]));
 
         GeoError? Map()
         {

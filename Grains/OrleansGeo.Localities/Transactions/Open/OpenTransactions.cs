@@ -124,8 +124,16 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         {
             // A transaction that reads at a given timestamp commits nothing, so it cannot depend on an outdated table.
             (scope.Tables, scope.ReliesOnSchema) = (entry.State.AsOf is null ? entry.State.Tables : null, true);
-            var closed = core.View.Drafts.IsEmpty ? null : await AwaitTablesAsync(scope, entry.State, step);
-            var result = closed is null ? await steps.RunAsync(scope, entry.State, step) : scope.Fail<TransactionAnswer>(closed);
+            GeoResult<TransactionAnswer> result;
+            if (!core.View.Drafts.IsEmpty && await AwaitTablesAsync(scope, entry.State, step) is { } closed)
+            {
+                result = scope.Fail<TransactionAnswer>(closed);
+            }
+            else
+            {
+                result = await steps.RunAsync(scope, entry.State, step);
+            }
+
             result = !GatewayServices.IsOutdated(result.Error) ? result
                 : scope.Fail<TransactionAnswer>(OpenTransactionErrors.Conflict("a table that the transaction uses was changed"));
             Note(entry, step, result);

@@ -22,7 +22,12 @@ internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, Ope
     public async ValueTask<(FoundValue? Row, GeoError? Error)> FindAsync(RequestState scope, TableInfo table, RowIndex index, Key entry)
     {
         var own = transaction.Writes.Find(entry);
-        var (value, error) = own is null ? await ReadEntryAsync(scope, index, entry) : (own.Value, null);
+        (var value, GeoError? error) = (own?.Value, null);
+        if (own is null)
+        {
+            (value, error) = await ReadEntryAsync(scope, index, entry);
+        }
+
         if (value is null)
         {
             return (null, error);

@@ -18,9 +18,10 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
                 AssumeNewRows(transaction, writes, caller);
             }
 
-            var fault = await (transaction.Tables.HasExpiry
+            var applying = transaction.Tables.HasExpiry
                 ? ApplyWithoutExpiredAsync(scope, transaction, writes, caller)
-                : ApplyAsync(scope, transaction, writes, caller));
+                : ApplyAsync(scope, transaction, writes, caller);
+            var fault = await applying;
             isMade = fault is null;
             return fault;
         }
@@ -51,7 +52,11 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             transaction.ExpiredInStep = null;
         }
 
-        async Task<WriteFault?> ReadAsync() => (await reads.ReadAsync(scope, transaction, rows)).Error is { } error ? new(error) : null;
+        async Task<WriteFault?> ReadAsync()
+        {
+            var error = (await reads.ReadAsync(scope, transaction, rows)).Error;
+            return error is null ? null : new(error);
+        }
     }
 
     /// <summary>Writes the entries of rows that the transaction has written, for indexes that are newer than these rows.</summary>
@@ -134,9 +139,10 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     private async Task<WriteFault?> ApplyAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
     {
         var isByRow = Array.Exists(writes, static one => one.Regional is not null);
-        var (found, error) = await (isByRow
+        var reading = isByRow
             ? FindInRegionsAsync(scope, transaction, writes)
-            : reads.ReadAsync(scope, transaction, ToRead(transaction, writes)));
+            : reads.ReadAsync(scope, transaction, ToRead(transaction, writes));
+        var (found, error) = await reading;
         if (found is not null && isByRow)
         {
             (writes, error) = await new RehomedVersions(core, rowReads).ExtendAsync(scope, writes, found);

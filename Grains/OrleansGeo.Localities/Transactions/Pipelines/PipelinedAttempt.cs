@@ -47,7 +47,12 @@ internal sealed class PipelinedAttempt(GatewayServices core, IntentResolver reso
     private async Task<(HlcTimestamp? At, GeoError? Error)> EndAsync(TransactionAttempt attempt)
     {
         var mayCommit = version.WasSent && !PlantedBug.Is(BugTrustsSilence);
-        var record = mayCommit ? await resolver.Recovery.DecideAsync(scope, attempt.Tag, mustEnd: true) : null;
+        TransactionRecord? record = null;
+        if (mayCommit)
+        {
+            record = await resolver.Recovery.DecideAsync(scope, attempt.Tag, mustEnd: true);
+        }
+
         if (record?.CommittedAt is { } at)
         {
             return await FinishAsync(attempt, at);
@@ -64,7 +69,11 @@ internal sealed class PipelinedAttempt(GatewayServices core, IntentResolver reso
     private async ValueTask<(HlcTimestamp? At, GeoError? Error)> FinishAsync(TransactionAttempt attempt, HlcTimestamp at)
     {
         scope.AddTimestamp(at);
-        await (attempt.Keys.IsEmpty ? Task.CompletedTask : resolver.ResolveAsync(scope, attempt, at));
+        if (!attempt.Keys.IsEmpty)
+        {
+            await resolver.ResolveAsync(scope, attempt, at);
+        }
+
         return (at, null);
     }
 }

@@ -59,7 +59,12 @@ internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTra
         transaction.AddRow(key, new(row.Table, row.Key, PendingVersion.UnknownTimestamp), version.Value);
 
         // A row that does not fit into the memory of the transaction is read again, and must then be stored.
-        return transaction.Kept(key) is null ? result with { Error = await AwaitCommitAsync(scope) } : result;
+        if (transaction.Kept(key) is null)
+        {
+            return result with { Error = await AwaitCommitAsync(scope) };
+        }
+
+        return result;
     }
 
     /// <summary>

@@ -195,8 +195,14 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     {
         try
         {
-            var answer = node.Gateway?.AnswerAsync(range, operation, caller.Span);
-            Reply(caller, answer is null ? new RangeOutcome.NoReplica() : await answer);
+            if (node.Gateway?.AnswerAsync(range, operation, caller.Span) is { } answer)
+            {
+                Reply(caller, await answer);
+            }
+            else
+            {
+                Reply(caller, new RangeOutcome.NoReplica());
+            }
         }
         catch (Exception bug)
         {

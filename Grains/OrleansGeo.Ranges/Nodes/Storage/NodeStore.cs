@@ -161,10 +161,13 @@ internal static class NodeStore
         var reader = new CodecReader(bytes);
         reader.ReadByte();
         var identity = new NodeIdentity(reader.ReadString(), new(reader.ReadInt32()), reader.ReadString(), reader.ReadBytes().ToArray());
-        return NodeNames.HaveSameSilo(identity.Name, name)
-            ? identity
-            : throw new StorageUnavailableException(
+        if (!NodeNames.HaveSameSilo(identity.Name, name))
+        {
+            throw new StorageUnavailableException(
                 $"The data belongs to node {identity.Name}, not to {name}; give each node its own directory.");
+        }
+
+        return identity;
     }
 
     internal static async Task<Incarnation> RaiseIncarnationAsync(IStorageEngine storage)

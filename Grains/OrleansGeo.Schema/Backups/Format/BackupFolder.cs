@@ -52,7 +52,13 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     /// <summary>Describes the folder after <see cref="ReadAsync"/> has failed or taken too long.</summary>
     public async Task<StoredBackup> DescribeUnreadableAsync(string reason)
     {
-        var stored = Describe(folder, _header is { IsCompletedSuccessfully: true } ? await _header : null, null, null);
+        byte[]? header = null;
+        if (_header is { IsCompletedSuccessfully: true })
+        {
+            header = await _header;
+        }
+
+        var stored = Describe(folder, header, null, null);
         var unknown = new BackupInfo(BackupNames.NameIn(folder), string.Empty, BackupNames.MomentOf(folder), false, [], [], 0, 0, null);
         return stored with { Info = stored.Header is null ? unknown : stored.Info, Damage = reason, IsUnavailable = true };
     }
@@ -66,7 +72,15 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
             return (encoded, ChecksumOfRows(encoded));
         });
         var path = PathOfRows(checksum);
-        await (inSmallPieces ? location.WriteInSmallPiecesAsync(path, bytes) : location.WriteAsync(path, bytes));
+        if (inSmallPieces)
+        {
+            await location.WriteInSmallPiecesAsync(path, bytes);
+        }
+        else
+        {
+            await location.WriteAsync(path, bytes);
+        }
+
         return (checksum, bytes.Count);
     }
 

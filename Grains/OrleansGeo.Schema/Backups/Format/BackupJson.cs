@@ -53,7 +53,12 @@ internal sealed partial class BackupJson : JsonSerializerContext
     {
         try
         {
-            return JsonSerializer.Deserialize(json, typeof(T), Default) is T value ? value : throw new CodecException("the JSON is null");
+            if (JsonSerializer.Deserialize(json, typeof(T), Default) is not T value)
+            {
+                throw new CodecException("the JSON is null");
+            }
+
+            return value;
         }
         catch (Exception unreadable) when (unreadable is JsonException or NotSupportedException or ArgumentException)
         {
@@ -65,8 +70,15 @@ internal sealed partial class BackupJson : JsonSerializerContext
 /// <summary>Writes timestamps as users see them.</summary>
 internal sealed class TimestampConverter : JsonConverter<HlcTimestamp>
 {
-    public override HlcTimestamp Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        HlcTimestamp.TryParse(reader.GetString(), out var timestamp) ? timestamp : throw new JsonException("a timestamp is invalid");
+    public override HlcTimestamp Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        if (!HlcTimestamp.TryParse(reader.GetString(), out var timestamp))
+        {
+            throw new JsonException("a timestamp is invalid");
+        }
+
+        return timestamp;
+    }
 
     public override void Write(Utf8JsonWriter writer, HlcTimestamp value, JsonSerializerOptions options) =>
         writer.WriteStringValue(value.ToString());

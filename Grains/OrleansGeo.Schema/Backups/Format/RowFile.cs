@@ -28,9 +28,17 @@ internal sealed record RowFile(string? Previous, Key Next, IReadOnlyList<FoundVa
             reader.ReadOptionalString(), reader.ReadKey(),
             reader.ReadList(static (ref reader) => new FoundValue(reader.ReadKey(), reader.ReadTimestamp(), reader.ReadOptionalBytes())));
         reader.ExpectEnd("a file of rows");
-        return file.Previous is { } previous && !IsChecksum(previous) ? throw new CodecException("its previous file has an invalid name")
-            : !AreOfOnePartition(file.Rows) ? throw new CodecException("its keys are not those of the rows of one partition")
-            : file;
+        if (file.Previous is { } previous && !IsChecksum(previous))
+        {
+            throw new CodecException("its previous file has an invalid name");
+        }
+
+        if (!AreOfOnePartition(file.Rows))
+        {
+            throw new CodecException("its keys are not those of the rows of one partition");
+        }
+
+        return file;
     }
 
     /// <summary>True if a text can be the checksum of a file.</summary>

@@ -82,17 +82,28 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             return new(job with { Waits = late.Detail }) { IsWaiting = true };
         }
 
-        return !state.Parts.IsEmpty ? await RunPassAsync(job, state, database.Spec, tables)
-            : state is { Sequences: null, SequencesOf: null } ? await PublishAsync(scope, job, state, database, tables)
-            : await RestoreSequencesAsync(scope, job, state, [.. tables.Select(static table => table.Info)]);
+        if (!state.Parts.IsEmpty)
+        {
+            return await RunPassAsync(job, state, database.Spec, tables);
+        }
+
+        if (state is { Sequences: null, SequencesOf: null })
+        {
+            return await PublishAsync(scope, job, state, database, tables);
+        }
+
+        return await RestoreSequencesAsync(scope, job, state, [.. tables.Select(static table => table.Info)]);
     }
 
     private async Task<JobStep> RestoreSequencesAsync(RequestState scope, JobState job, RestoreState state, TableInfo[] tables)
     {
         var sequences = new SavedSequences(core);
-        var (values, error) = state.SequencesOf is { } original
-            ? await sequences.ReadAsync(scope, [tables[0] with { Id = original }], state.At)
-            : (state.Sequences!, null);
+        (var values, GeoError? error) = (state.Sequences!, null);
+        if (state.SequencesOf is { } original)
+        {
+            (values, error) = await sequences.ReadAsync(scope, [tables[0] with { Id = original }], state.At);
+        }
+
         error ??= await sequences.WriteAsync(
             scope, tables, state.SequencesOf is null ? values : [.. values.Select(static one => one with { Table = 0 })]);
         return error is null ? BackupSteps.After(job, state with { Sequences = null, SequencesOf = null }) : BackupSteps.After(job, error);

@@ -73,7 +73,12 @@ internal sealed class BackupScheduler(
         var (plan, error) = await begins.PlanAsync(scope, id, async (_, nextId) =>
         {
             // After an error the backup is full, and its own plan reports the error.
-            var all = schedule.FullEvery > 1 ? (await catalog.FindAsync(scope.Fork(s_baseTimeout), schedule.Location, null)).Backups : [];
+            ImmutableArray<StoredBackup> all = [];
+            if (schedule.FullEvery > 1)
+            {
+                all = (await catalog.FindAsync(scope.Fork(s_baseTimeout), schedule.Location, null)).Backups;
+            }
+
             var last = ScheduleRetention.OwnOf(core.View, record, all).FirstOrDefault(static stored => stored.Damage is null)?.Header;
             var based = last?.Needs.Length + 1 < schedule.FullEvery ? last!.Name : null;
             if (based is not null

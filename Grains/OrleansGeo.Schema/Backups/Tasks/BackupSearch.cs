@@ -57,7 +57,12 @@ internal sealed class BackupSearch(IBackupLocation location, TimeProvider time)
         var folder = new BackupFolder(location, path);
         try
         {
-            return await (isListed ? folder.ReadAsync().WaitAsync(s_listedTimeout, time) : folder.ReadAsync());
+            if (isListed)
+            {
+                return await folder.ReadAsync().WaitAsync(s_listedTimeout, time);
+            }
+
+            return await folder.ReadAsync();
         }
         catch (BackupLocationException failure) when (isListed || failure.IsPermanent)
         {

@@ -18,7 +18,8 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, Ca
     public async Task<byte[]> AnswerAsync(ImmutableArray<byte> request)
     {
         var task = BackupJson.Decode<BackupTask>(request.AsSpan());
-        return [.. BackupJson.Encode(await (task.MayRunLong ? AnswerInTimeAsync(task) : RunAsync(task)))];
+        var running = task.MayRunLong ? AnswerInTimeAsync(task) : RunAsync(task);
+        return [.. BackupJson.Encode(await running)];
     }
 
     private async Task<TaskResult> AnswerInTimeAsync(BackupTask task)
@@ -69,7 +70,12 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, Ca
         _running++;
         try
         {
-            var found = task is BackupTask.Find find ? await FindAsync(new(location!, core.Host.Time), find.Name) : [];
+            ImmutableArray<StoredBackup> found = [];
+            if (task is BackupTask.Find find)
+            {
+                found = await FindAsync(new(location!, core.Host.Time), find.Name);
+            }
+
             await ExecuteAsync(run, task, location!);
             return new(run.Progress) { Backups = found };
         }
@@ -108,9 +114,15 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, Ca
     private static async Task OpenAsync(IBackupLocation location, string path, Func<BackupFolder, Task> work)
     {
         var folder = new BackupFolder(location, path);
-        await (await folder.HasHeaderAsync() ? work(folder) : throw new BackupTaskException(
-            TaskProblem.Failed,
-            $"the node does not see the folder {path}, which another node has written: all nodes with a location must share its storage"));
+        if (!await folder.HasHeaderAsync())
+        {
+            throw new BackupTaskException(
+                TaskProblem.Failed,
+                $"the node does not see the folder {path}, which another node has written: "
+                + "all nodes with a location must share its storage");
+        }
+
+        await work(folder);
     }
 
     private static async Task DeleteAsync(TaskRun run, BackupFolder folder, bool isManifestOnly)

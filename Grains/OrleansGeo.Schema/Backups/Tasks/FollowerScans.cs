@@ -73,7 +73,12 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
         // A call to a replica of this node ends at once. Without this, a task would block the node.
         await Task.Yield();
         var end = await fixedReads.ScanAsync(scope, scan, () => AskFollowersAsync(scope, scan.Span.Start, scan with { LocalOnly = true }));
-        return end.Outcome is RangeOutcome.Scanned scanned ? new(scanned.Rows, scanned.Resume) : throw BackupTaskException.Of(end);
+        if (end.Outcome is not RangeOutcome.Scanned scanned)
+        {
+            throw BackupTaskException.Of(end);
+        }
+
+        return new(scanned.Rows, scanned.Resume);
     }
 
     private async Task<CallEnd?> AskFollowersAsync(RequestState scope, Key start, RangeOperation operation)

@@ -69,9 +69,12 @@ internal sealed class PartExport(NodeId self, FollowerScans scans, ExportThrottl
     private async Task WriteAsync(TaskRun run, BackupFolder folder, RowFileBuilder file, Key next, bool isLast)
     {
         var (before, rows) = (run.Progress, file.Size.Rows);
-        var (checksum, bytes) = isLast && rows == 0
-            ? (before.File, 0)
-            : await folder.WriteRowsAsync(file, before.File, next, inSmallPieces: throttle.IsBusy());
+        var (checksum, bytes) = (before.File, 0);
+        if (!isLast || rows > 0)
+        {
+            (checksum, bytes) = await folder.WriteRowsAsync(file, before.File, next, inSmallPieces: throttle.IsBusy());
+        }
+
         file.Release();
         var boundary = !isLast && scans.IsBoundary(next) ? next.Array : null;
         run.Progress = new(checksum, boundary, before.Rows + rows, before.Bytes + bytes, IsDone: isLast);

@@ -83,9 +83,10 @@ internal sealed class PartReader(
     private async Task ReadPageAsync(RowFileBuilder file)
     {
         var size = await throttle.NextPageAsync(isIncremental: task.Since is not null);
-        var page = await (task.Since is { } since
+        var reading = task.Since is { } since
             ? scans.ReadChangesAsync(run.Scope, new(Next, _end), since, task.At, size)
-            : scans.ReadAsync(run.Scope, new(Next, _end), task.At, size));
+            : scans.ReadAsync(run.Scope, new(Next, _end), task.At, size);
+        var page = await reading;
         file.Add(page.Rows);
         Next = page.Rest?.Start ?? _end;
     }

@@ -80,7 +80,12 @@ internal sealed class TaskSender(GatewayServices core)
     private async Task<TaskResult> CallAsync(NodeRecord node, BackupTask task, TimeSpan timeout)
     {
         var work = new RangeOperation.BackupWork(BackupJson.Encode(task));
-        var call = timeout > TimeSpan.Zero ? await core.Host.CallAsync(node.Id, SystemKeys.RangeId, work, timeout, default) : default;
+        CallResult call = default;
+        if (timeout > TimeSpan.Zero)
+        {
+            call = await core.Host.CallAsync(node.Id, SystemKeys.RangeId, work, timeout, default);
+        }
+
         var result = call.Outcome is RangeOutcome.GatewayAnswered answered
             ? BackupJson.Decode<TaskResult>(answered.Answer.AsSpan())
             : new(task.Progress, TaskProblem.Delayed, $"{node.Name} did not answer in time");

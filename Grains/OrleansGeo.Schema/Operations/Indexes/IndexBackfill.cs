@@ -65,7 +65,12 @@ internal sealed class IndexBackfill(
         var step = await ScanAsync(
             scope, rows, job, (job, page) => CollectAsync(fill, job, page, sorted), RowsPerPageOfRuns,
             () => sorted.Bytes >= bytesMax || core.Host.Time.GetElapsedTime(began) > s_collectTime || mustStop());
-        var next = step is { Task: var read } && !mustStop() ? await WriteRunsAsync(fill, read, sorted) : null;
+        IndexJobState? next = null;
+        if (step is { Task: var read } && !mustStop())
+        {
+            next = await WriteRunsAsync(fill, read, sorted);
+        }
+
         IndexJobStep? result = next is null ? null : new(next, step is { IsAtEnd: true } && next.Failure is null);
         bytesMax = next is null ? 1 + (sorted.Bytes / 4) : Math.Max(bytesMax, sorted.Bytes * 4);
         if (bytesMax < SortedBytesMax && result is null or { IsAtEnd: false, Task.Failure: null } && !mustStop())
@@ -78,8 +83,11 @@ internal sealed class IndexBackfill(
 
     /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>
     public Task<IndexJobStep?> ClearAsync(RequestState scope, TableInfo table, IndexJobState job) => ScanAsync(
-        scope, IndexSpans.Entries(table, job.IndexId, job.Next), job,
-        async (job, page) => page.Rows.IsEmpty || await TryRemoveAsync(scope, page.Rows) ? job : null);
+        scope, IndexSpans.Entries(table, job.IndexId, job.Next), job, async (job, page) =>
+        {
+            var isCleared = page.Rows.IsEmpty || await TryRemoveAsync(scope, page.Rows);
+            return isCleared ? job : null;
+        });
 
     // Ends at the first part that is not possible now, or has a fault.
     private static async Task<IndexJobState?> InPartsAsync<T>(
@@ -153,7 +161,12 @@ internal sealed class IndexBackfill(
             sorted.Add(isFaulty ? [] : SortedRuns.PutsOf(entries.ConvertAll(static one => one.Entry), insertsSole: true), page.ReadAt);
             return isFaulty;
         });
-        return hasFault ? await InPartsAsync(job, rows, (job, some) => WriteEntriesAsync(fill, job, some, page.ReadAt)) : job;
+        if (!hasFault)
+        {
+            return job;
+        }
+
+        return await InPartsAsync(job, rows, (job, some) => WriteEntriesAsync(fill, job, some, page.ReadAt));
     }
 
     private async Task<IndexJobState?> WriteRunsAsync(Filling fill, IndexJobState job, SortedEntries sorted)
@@ -183,8 +196,12 @@ internal sealed class IndexBackfill(
         Key[] keys = [.. entries.Select(entry => fill.Index.RowOf(entry.Key, entry.Value.Span)).Order()];
         fill.Scope.SetRemaining(s_timeout);
         var (rows, at, _) = await reads.ReadAsync(fill.Scope, keys, HlcTimestamp.Later(core.Host.Clock, job.At), false);
-        return rows is null ? null
-            : await WriteEntriesAsync(fill, job, keys.Select(key => rows[key]).Where(static row => row.Value is not null), at);
+        if (rows is null)
+        {
+            return null;
+        }
+
+        return await WriteEntriesAsync(fill, job, keys.Select(key => rows[key]).Where(static row => row.Value is not null), at);
     }
 
     private Task<IndexJobState?> WriteEntriesAsync(Filling fill, IndexJobState job, IEnumerable<FoundValue> rows, HlcTimestamp readAt) =>

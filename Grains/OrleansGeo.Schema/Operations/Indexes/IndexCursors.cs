@@ -20,7 +20,8 @@ internal sealed class IndexCursors(GatewayServices core)
             return null;
         }
 
-        return await ConcealAsync(scope, step.Task) is { } concealed ? step with { Task = concealed } : null;
+        var concealed = await ConcealAsync(scope, step.Task);
+        return concealed is null ? null : step with { Task = concealed };
     }
 
     // The anchor is used for one note only, so it can name its request.

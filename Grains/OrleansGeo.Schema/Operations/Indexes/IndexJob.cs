@@ -33,18 +33,24 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
             return null;
         }
 
-        return IndexSteps.Next(index.State.Phase, job) switch
+        switch (IndexSteps.Next(index.State.Phase, job))
         {
-            IndexStep.Maintain => Move(operation, table, index.State with { Phase = IndexPhase.Filling }),
-            IndexStep.Leave => Move(operation, table, index.State with { Phase = IndexPhase.Leaving }),
-            IndexStep.Fill => await backfill.FillAsync(scope, table.Info, index, job, IsOutdated) is { } filled
-                ? Filled(operation, table, index.State, filled) : null,
-            IndexStep.Clear => await _cursors.ContinueAsync(scope, job, from => backfill.ClearAsync(scope, table.Info, from))
-                is { } cleared ? Cleared(operation, table, cleared) : null,
-            IndexStep.Compare => await _cursors.ContinueAsync(scope, job, from => verification.CompareAsync(scope, table.Info, index, from))
-                is { } compared ? Compared(operation, compared) : null,
-            _ => Step(Ended(operation, job, true)),
-        };
+            case IndexStep.Maintain:
+                return Move(operation, table, index.State with { Phase = IndexPhase.Filling });
+            case IndexStep.Leave:
+                return Move(operation, table, index.State with { Phase = IndexPhase.Leaving });
+            case IndexStep.Fill:
+                var filling = await backfill.FillAsync(scope, table.Info, index, job, IsOutdated);
+                return filling is { } filled ? Filled(operation, table, index.State, filled) : null;
+            case IndexStep.Clear:
+                var clearing = await _cursors.ContinueAsync(scope, job, from => backfill.ClearAsync(scope, table.Info, from));
+                return clearing is { } cleared ? Cleared(operation, table, cleared) : null;
+            case IndexStep.Compare:
+                var comparing = await _cursors.ContinueAsync(scope, job, from => verification.CompareAsync(scope, table.Info, index, from));
+                return comparing is { } compared ? Compared(operation, compared) : null;
+            default:
+                return Step(Ended(operation, job, true));
+        }
 
         bool IsOutdated() => core.View.Operations.GetValueOrDefault(operation.Id)?.Version != operation.Version
             || core.Host.LocalReplica(SystemKeys.RangeId) is not { HasLease: true };

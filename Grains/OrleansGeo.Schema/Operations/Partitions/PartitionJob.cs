@@ -126,7 +126,12 @@ internal sealed class PartitionJob(
             await WriteAsync(scope, table, now => DatabaseChanges.AreSame(now, database) ? TableHistory.Keep(table.Info, next) : null);
         }
 
-        return step.Failure is { } failure ? await FailAsync(table.Info, failure) : step.Obstacle;
+        if (step.Failure is { } failure)
+        {
+            return await FailAsync(table.Info, failure);
+        }
+
+        return step.Obstacle;
     }
 
     // Returns null, or why the operation has not ended yet.

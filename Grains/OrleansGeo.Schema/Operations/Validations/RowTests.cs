@@ -71,7 +71,12 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
 
         var stored = parents.SelectMany(static parent => parent.Places).Where(place => !pending.ContainsKey(place));
         Key[] places = [.. stored.Distinct().Order()];
-        var (found, failed) = places.Length == 0 ? ([], default) : await rowReads.ReadPinnedAsync(scope, places, pin);
+        (Dictionary<Key, FoundValue>? found, CallEnd failed) = ([], default);
+        if (places.Length > 0)
+        {
+            (found, failed) = await rowReads.ReadPinnedAsync(scope, places, pin);
+        }
+
         return found is null ? (null, failed)
             : (parents.Where(parent => parent.Places.All(IsEmpty)).Select(static parent => Of(parent.Row, parent.IfEmpty)).FirstOrDefault(),
                 null);

@@ -95,9 +95,12 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         while (IndexSpans.Rows(table.Info, progress.Next).ToArray() is [var todo, ..])
         {
             var end = await tests.ReadPageAsync(scope, todo, constraint, pin);
-            var (fault, unread) = end.Outcome is RangeOutcome.Scanned some
-                ? await tests.FindFaultAsync(scope, layout, constraint, some.Rows, pin, WriteBuffer.Empty)
-                : (null, end);
+            (RowFault? fault, CallEnd? unread) = (null, end);
+            if (end.Outcome is RangeOutcome.Scanned some)
+            {
+                (fault, unread) = await tests.FindFaultAsync(scope, layout, constraint, some.Rows, pin, WriteBuffer.Empty);
+            }
+
             if (unread is not null || end.Outcome is not RangeOutcome.Scanned scanned)
             {
                 return unread?.Outcome is RangeOutcome.TooOld ? BeginAgain(id, job, progress, table, constraint) : null;
@@ -120,7 +123,10 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
                 return new(Counted(job with { Data = progress.Encode() }, table.Info, progress.Next));
             }
 
-            await (scanned.Rows.IsEmpty ? Task.CompletedTask : throttle.RestAsync());
+            if (!scanned.Rows.IsEmpty)
+            {
+                await throttle.RestAsync();
+            }
         }
 
         job = Counted(job, table.Info, TableKeys.Span(table.Info.Partitions.Max(static one => one.Id)).End);
