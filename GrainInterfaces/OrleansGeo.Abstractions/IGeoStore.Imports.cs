@@ -55,7 +55,6 @@ public partial interface IGeoStore
     /// without preconditions are then many times faster, unless the table has indexes or is regional by row, or a key occurs twice. Use
     /// <see cref="WriteKind.Upsert"/> to keep the columns that the writes do not have. An idempotency key must not be used again for other
     /// writes. If a range fails, the rows with higher keys get its error too.
-    /// Nodes of 0.1.0 refuse this request.
     /// </summary>
     async Task<GeoResult<ImportedRows>> ImportRowsAsync(
         TableRef table, ImmutableArray<RowWrite> writes, RequestOptions options, CancellationToken cancellation)

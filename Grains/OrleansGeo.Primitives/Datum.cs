@@ -109,7 +109,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     };
 
     /// <summary>
-    /// True for a long decimal, NaN or an infinity. Only a column with a declared type of SQL holds these, because 0.1.0 cannot read them.
+    /// True for a long decimal, NaN or an infinity. Only a column with a declared type of SQL holds these.
     /// </summary>
     public bool NeedsDeclaredType => IsLongDecimal || InfinitySign != 0 || IsNonFiniteNumber;
 

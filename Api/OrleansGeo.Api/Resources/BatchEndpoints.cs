@@ -11,7 +11,7 @@ namespace OrleansGeo.Api.Resources;
 /// <summary>Endpoint for many writes in one request, each with its own outcome.</summary>
 internal static class BatchEndpoints
 {
-    // RFC 7240. A node of 0.1.0 ignores it, and answers in full.
+    // RFC 7240.
     private const string Minimal = "return=minimal";
 
     /// <summary>Maps the endpoint.</summary>

@@ -40,7 +40,7 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
     public override bool IsLong => true;
 }
 
-/// <summary>A <see cref="StepSqlBlock"/> with the properties of its step that are not encoded. From cluster version 3.</summary>
+/// <summary>A <see cref="StepSqlBlock"/> with the properties of its step that are not encoded.</summary>
 [StoreOperation(105, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record StepSqlBlockWithReads(
     string Database, ImmutableArray<SqlText> Statements, SqlStep Step, SqlReadSet? GlobalReads, bool MayStream, bool MayPause,

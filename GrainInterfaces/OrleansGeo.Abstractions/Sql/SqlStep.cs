@@ -19,11 +19,11 @@ internal sealed record SqlConnection(
     /// <summary>The data of the statement if it is a COPY FROM STDIN; else null.</summary>
     public SqlCopyData? CopyData { get; init; }
 
-    /// <summary>The values that the session has got from sequences; null unless the statement reads them. From cluster version 3.</summary>
+    /// <summary>The values that the session has got from sequences; null unless the statement reads them.</summary>
     [NotEncoded]
     public SqlSequenceValues? CurrentValues { get; init; }
 
-    /// <summary>Null unless the session has advisory locks, or the statement calls their functions. From cluster version 3.</summary>
+    /// <summary>Null unless the session has advisory locks, or the statement calls their functions.</summary>
     [NotEncoded]
     public SqlAdvisoryClaim? Advisory { get; init; }
 

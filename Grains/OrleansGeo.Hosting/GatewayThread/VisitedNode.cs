@@ -54,8 +54,6 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
 
     public NodeRecord Self => _host.Self;
 
-    public ClusterVersion KnownVersion => _host.KnownVersion;
-
     public TimeSpan SupportDuration => _host.SupportDuration;
 
     public long ClosedTargetMs => _host.ClosedTargetMs;

@@ -52,9 +52,6 @@ internal interface IGatewayHost
     /// <summary>The status of a node. It decides whether the node gets replicas and keeps those that it has.</summary>
     NodeStatus StatusOf(NodeId node);
 
-    /// <summary>The cluster version. It is newer than that of <see cref="System"/> if other nodes have written it already.</summary>
-    ClusterVersion KnownVersion => System.Version;
-
     /// <summary>The names of the nodes that keep the cluster version below that of this build: they are older, or down.</summary>
     ImmutableArray<string> OlderNodes() => [];
 

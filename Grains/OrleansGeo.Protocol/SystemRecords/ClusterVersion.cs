@@ -1,18 +1,12 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The formats that every node of a cluster reads. A node writes a message or record that older builds cannot read only from the version
-/// that introduced it. The version never goes back. See docs/adr/0024.
+/// The formats that every node of a cluster reads. A node writes a new kind of message or record only from the version that introduced
+/// it. The version never goes back. See docs/adr/0024.
 /// </summary>
 public enum ClusterVersion
 {
-    /// <summary>The formats of builds that know no cluster version.</summary>
-    Initial = 1,
-
-    /// <summary>Adds the fields with <c>[Since(2)]</c>, and the formats whose summaries name this version.</summary>
-    TaggedFields = 2,
-
-    /// <summary>Adds the fields with <c>[Since(3)]</c>, and the formats whose summaries name this version.</summary>
+    /// <summary>The formats of the previous release, with all fields up to <c>[Since(3)]</c>.</summary>
     Third = 3,
 
     /// <summary>Adds the fields with <c>[Since(4)]</c>, and the formats whose summaries name this version.</summary>

@@ -228,8 +228,6 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     NodeStatistics? IMeasuredNode.Figures => Housekeeping.Figures;
 
-    ClusterVersion IGatewayHost.KnownVersion => Version.Current;
-
     HlcTimestamp IGatewayHost.Clock => Clock.Peek();
 
     HlcTimestamp IGatewayHost.WallTime => HlcTimestamp.FromMillis(Clock.PhysicalMillis());

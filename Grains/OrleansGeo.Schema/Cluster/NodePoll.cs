@@ -25,20 +25,19 @@ internal sealed class NodePoll(GatewayServices core, RequestState scope)
 
     /// <summary>Asks all nodes at once, also this one.</summary>
     /// <param name="question">A request that a node answers alone.</param>
-    /// <param name="since">The cluster version of the first build that knows the request.</param>
-    public Task<NodeAnswer<T>[]> AskAllAsync<T>(StoreRequest<T> question, ClusterVersion since = ClusterVersions.Minimum)
+    public Task<NodeAnswer<T>[]> AskAllAsync<T>(StoreRequest<T> question)
         where T : class =>
-        scope.InParallelAsync([.. core.View.Nodes.Values], (part, node) => AskAsync(part, node, question, since));
+        scope.InParallelAsync([.. core.View.Nodes.Values], (part, node) => AskAsync(part, node, question));
 
     /// <summary>Asks one node, which may be this one.</summary>
     /// <inheritdoc cref="AskAllAsync" path="/param"/>
-    public Task<NodeAnswer<T>> AskAsync<T>(NodeRecord node, StoreRequest<T> question, ClusterVersion since = ClusterVersions.Minimum)
-        where T : class => AskAsync(scope, node, question, since);
+    public Task<NodeAnswer<T>> AskAsync<T>(NodeRecord node, StoreRequest<T> question)
+        where T : class => AskAsync(scope, node, question);
 
-    private async Task<NodeAnswer<T>> AskAsync<T>(RequestState part, NodeRecord node, StoreRequest<T> question, ClusterVersion since)
+    private async Task<NodeAnswer<T>> AskAsync<T>(RequestState part, NodeRecord node, StoreRequest<T> question)
         where T : class
     {
-        var gap = ObstacleOf(node, since);
+        var gap = ObstacleOf(node);
         if (gap is null && await CallAsync(part, node.Id, question) is { } value)
         {
             return new(node, value, null);
@@ -48,8 +47,7 @@ internal sealed class NodePoll(GatewayServices core, RequestState scope)
         return new(node, null, missing.Gap);
     }
 
-    // It does not refresh the view, because that needs a quorum.
-    private ReportGap? ObstacleOf(NodeRecord node, ClusterVersion since)
+    private ReportGap? ObstacleOf(NodeRecord node)
     {
         if (node.Id == core.Host.Self.Id)
         {
@@ -59,11 +57,6 @@ internal sealed class NodePoll(GatewayServices core, RequestState scope)
         if (!core.Host.IsLive(node.Id))
         {
             return ReportGap.Silent;
-        }
-
-        if (core.View.Version < since && core.Host.OlderNodes().Contains(node.Name))
-        {
-            return ReportGap.UpgradeNeeded;
         }
 
         return _missing.GetValueOrDefault(node.Id)?.Gap == ReportGap.NoAnswer ? ReportGap.NoAnswer : null;

@@ -23,6 +23,12 @@ internal sealed class VerificationRequests(GatewayServices core, CatalogReader c
 
     public async Task<GeoResult<ReplicaVerification>> RunAsync(RequestState scope, VerifyReplicas request)
     {
+        // A node that has just joined knows no range yet, and would report that no replicas differ.
+        if (core.View.IsEmpty && await core.RefreshSystemAsync(scope) is { } late)
+        {
+            return scope.Fail<ReplicaVerification>(late);
+        }
+
         if (Decode(request.Resume) is not { } from)
         {
             return scope.Fail<ReplicaVerification>(new(

@@ -49,7 +49,6 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
         {
             return scope.Fail<SessionReport>(missing.Gap switch
             {
-                ReportGap.UpgradeNeeded => ClusterVersions.Refusal($"{missing.Node} must end a session", core.Host.OlderNodes(), "pid"),
                 ReportGap.NoAnswer when scope.IsOver => GatewayServices.Deadline($"the deadline passed before {missing.Node} answered"),
                 _ => new(GeoErrorKind.RegionUnavailable, "region-unavailable", $"{missing.Node} has session {pid}, and does not answer"),
             });

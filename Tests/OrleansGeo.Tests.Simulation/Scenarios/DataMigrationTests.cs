@@ -41,6 +41,16 @@ public sealed class DataMigrationTests
     }
 
     [Fact]
+    public void A_node_without_system_data_does_not_report_that_no_replicas_differ()
+    {
+        StopWithOldData();
+        _host.Restart([s_first]);
+        _host.RunFor(1_000);
+
+        Assert.NotNull(_host.Ask(1, static store => store.VerifyReplicasAsync(null, null, new(TimeSpan.FromSeconds(2)), default)).Error);
+    }
+
+    [Fact]
     public void A_member_of_the_previous_release_does_not_end_the_wait()
     {
         StopWithOldData();
