@@ -36,6 +36,11 @@ public sealed class CommitCostTests
         Run(clients, clients, static _ => 2);
         Host.RunFor(500);
         var (entries, calls) = (CountEntries(), 0);
+
+        // The rebalancer may move a replica meanwhile. Its entries are no cost of the transactions.
+        var moves = new HashSet<(RangeId, LogIndex)>();
+        Host.Cluster.Net.Observer = envelope => moves.UnionWith(envelope.Consensus.SelectMany(static message => message.Entries
+            .Where(static entry => entry.Kind == Consensus.EntryKind.Configuration).Select(entry => (message.Range, entry.Index))));
         Host.Cluster.Net.Loses = (_, message) =>
         {
             var kind = message is RangeRequest request ? RequestKinds.Of(request.Operation) : RequestKind.Other;
@@ -45,7 +50,7 @@ public sealed class CommitCostTests
 
         Run(clients, Transactions, static _ => 2);
 
-        Assert.Equal(4 * Transactions, CountEntries() - entries);
+        Assert.Equal(4 * Transactions, CountEntries() - entries - moves.Count);
         Assert.InRange(calls, callsMin * Transactions, 4 * Transactions);
         AssertTotals(clients + Transactions);
     }
