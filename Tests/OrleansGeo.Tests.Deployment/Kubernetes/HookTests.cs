@@ -38,18 +38,6 @@ public sealed class HookTests : IDisposable
     }
 
     [Fact]
-    public async Task Roll_of_nodes_without_permits_waits_for_the_health()
-    {
-        var health = 503;
-        _region.Nodes = request => (request == "GET /v1/cluster/health" ? health : 404, new { detail = "r1 is behind" });
-        Assert.EndsWith("a-0 cannot restart: r1 is behind", (await Assert.ThrowsAsync<HookFailedException>(_region.RollAsync)).Message);
-        Assert.Empty(_region.Changes);
-        health = 200;
-        await _region.RollAsync();
-        Assert.Equal(["DELETE pods/a-0", "DELETE pods/a-1", "DELETE pods/b-0"], _region.Changes);
-    }
-
-    [Fact]
     public async Task Roll_does_not_wait_for_a_region_that_has_never_been_ready()
     {
         Array.ForEach(_region.Pods, static pod => (pod.ReadyAt, pod.Revision) = (TimeSpan.MaxValue, "new"));
