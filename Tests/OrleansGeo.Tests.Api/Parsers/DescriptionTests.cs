@@ -23,13 +23,13 @@ public sealed class DescriptionTests
     [Fact]
     public void The_console_shows_a_short_name_for_each_owner()
     {
-        Assert.Equal("system data", Display.Table(new(RangeOwnerKind.System)));
-        Assert.Equal("d.system", Display.Table(new(RangeOwnerKind.Table, "d", "system")));
-        Assert.Equal("t", Display.Table(new(RangeOwnerKind.Table, null, "t")));
-        Assert.Equal("unfinished table 12", Display.Table(new(RangeOwnerKind.Table, "d", "_restoring-61d9-12")));
-        Assert.Equal("d.t@7 (dropped)", Display.Table(new(RangeOwnerKind.DroppedTable, "d", "t@7")));
-        Assert.Equal("unfinished table 1 (dropped)", Display.Table(new(RangeOwnerKind.DroppedTable, "d", "_restoring-61d9-1")));
-        Assert.Equal("a dropped table", Display.Table(new(RangeOwnerKind.DroppedTable)));
+        Assert.Equal("system data", Display.Table(new RangeOwner(RangeOwnerKind.System)));
+        Assert.Equal("d.system", Display.Table(new RangeOwner(RangeOwnerKind.Table, "d", "system")));
+        Assert.Equal("t", Display.Table(new RangeOwner(RangeOwnerKind.Table, null, "t")));
+        Assert.Equal("unfinished table 12", Display.Table(new RangeOwner(RangeOwnerKind.Table, "d", "_restoring-61d9-12")));
+        Assert.Equal("d.t@7 (dropped)", Display.Table(new RangeOwner(RangeOwnerKind.DroppedTable, "d", "t@7")));
+        Assert.Equal("unfinished table 1 (dropped)", Display.Table(new RangeOwner(RangeOwnerKind.DroppedTable, "d", "_restoring-61d9-1")));
+        Assert.Equal("a dropped table", Display.Table(new RangeOwner(RangeOwnerKind.DroppedTable)));
     }
 
     [Theory]
