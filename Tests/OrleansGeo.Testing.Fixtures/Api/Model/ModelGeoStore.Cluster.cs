@@ -1,3 +1,5 @@
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo.Tests.Api.Model;
 
 public sealed partial class ModelGeoStore
@@ -97,7 +99,10 @@ public sealed partial class ModelGeoStore
         var replicas = s_nodes.Select(node => new ReplicaInfo(node.Name, node.Region, node.Zone, "voter", node.Live)).ToImmutableArray();
         var id = ++_lastId;
         _ranges[id] = new(
-            id, NameOf(table), "", "max", 1, "n1", 3, replicas, "zone", true, null, 4096, _now.AddMillis(-ClosedLagMs), ClosedLagMs, null);
+            id, NameOf(table), "", "max", 1, "n1", 3, replicas, "zone", true, null, 4096, _now.AddMillis(-ClosedLagMs), ClosedLagMs, null)
+        {
+            Owner = new(RangeOwnerKind.Table, table.Database, table.Spec.Name),
+        };
     }
 
     private void RemoveRanges(TableInfo table)

@@ -1,3 +1,4 @@
+using OrleansGeo.Descriptions;
 using OrleansGeo.Schema;
 
 namespace OrleansGeo.Tests.Api.Model;
@@ -128,7 +129,13 @@ public sealed partial class ModelGeoStore
 
     private static SurvivalReport Report(string name) => new(
         name, true, true, false, ["europe-west1", "us-west1"], true,
-        [new("region us-east1", 1, "geo.city", 3, false, "0 of 3 voters would be left, and 2 are needed")]);
+        [
+            new("region us-east1", 1, "geo.city", 3, false, "0 of 3 voters would be left, and 2 are needed")
+            {
+                Lost = new(LossKind.Region, "us-east1"),
+                Owner = new(RangeOwnerKind.Table, "geo", "city"),
+            },
+        ]);
 
     private GeoResult<OperationInfo> Begin(RequestOptions options, string database, Func<GeoResult<OperationInfo>> begin) =>
         options.IdempotencyKey is { } key && _requests.TryGetValue((database, key), out var known) && known.Result is string id
