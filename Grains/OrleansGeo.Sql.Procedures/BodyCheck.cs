@@ -68,7 +68,12 @@ internal static class BodyCheck
             var columns = query is null ? [] : Binder.Bind(query, catalog, parameters, context).Columns;
             if (step is Step.ReturnRows)
             {
-                ResultRules.CheckSql(columns.IsEmpty ? throw ResultRules.NoRows() : [.. columns.Select(static one => one.Type)], result);
+                if (columns.IsEmpty)
+                {
+                    throw ResultRules.NoRows();
+                }
+
+                ResultRules.CheckSql([.. columns.Select(static one => one.Type)], result);
             }
         }
     }

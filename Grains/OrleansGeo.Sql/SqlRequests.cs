@@ -77,7 +77,16 @@ internal sealed class SqlRequests(SqlServices sql)
         RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, string idempotencyKey)
     {
         var isSmall = request.Sql.Text.Length + HeapSize.Of(request.Sql.Parameters) <= 2 * StatementParameters.CheapBytesMax;
-        var hash = isSmall ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
+        ImmutableArray<byte> hash;
+        if (isSmall)
+        {
+            hash = HashOf(request.Sql);
+        }
+        else
+        {
+            hash = await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
+        }
+
         return await sql.Rows.Idempotency.RunAsync(
             scope, NameAt(0), () => RunPartsAsync(scope, request, parts, part => part.MayChange ? NameAt(part.First) : RequestName.None));
 

@@ -7,10 +7,9 @@ namespace OrleansGeo.Tests.Architecture;
 /// <summary>The operator <c>?:</c> only chooses a value. Code that awaits or throws under a condition uses <c>if</c>.</summary>
 public sealed class ConditionalTests
 {
-    /// <summary>Folders whose code does not follow the rule yet.</summary>
+    /// <summary>Folders and files whose code does not follow the rule yet.</summary>
     private static readonly string[] s_exempt =
     [
-        "Api/OrleansGeo.Api/Postgres/",
         "Grains/OrleansGeo.Expressions/",
         "Grains/OrleansGeo.Localities/Defaults/",
         "Grains/OrleansGeo.Localities/Triggers/",
@@ -18,10 +17,12 @@ public sealed class ConditionalTests
         "Grains/OrleansGeo.Protocol/Rows/",
         "Grains/OrleansGeo.Schema/Catalog/",
         "Grains/OrleansGeo.Schema/Drafts/",
-        "Grains/OrleansGeo.Sql/",
-        "Grains/OrleansGeo.Sql.Execution/",
+        "Grains/OrleansGeo.Sql/Definitions/Planning/",
+        "Grains/OrleansGeo.Sql/Routines/RoutinePlanner.cs",
+        "Grains/OrleansGeo.Sql/SystemCatalog/",
+        "Grains/OrleansGeo.Sql/Triggers/TriggerPlanner.cs",
+        "Grains/OrleansGeo.Sql/Views/",
         "Grains/OrleansGeo.Sql.Planning/",
-        "Grains/OrleansGeo.Sql.Procedures/",
     ];
 
     private static readonly CSharpParseOptions s_options =

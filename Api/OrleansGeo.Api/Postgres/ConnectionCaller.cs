@@ -100,9 +100,12 @@ internal sealed class ConnectionCaller : IDisposable
         }
 
         // A connection cannot renew its token. The end of a key is the decision of an operator, so it holds at once.
-        return isInTransaction && _credential is Token && _time.GetUtcNow() < _credential.Expires + s_tokenGrace
-            ? true
-            : throw Refusal(expired.Message);
+        if (isInTransaction && _credential is Token && _time.GetUtcNow() < _credential.Expires + s_tokenGrace)
+        {
+            return true;
+        }
+
+        throw Refusal(expired.Message);
     }
 
     /// <summary>Starts counting a request. Returns an error if a limit is exceeded; then the request is not counted.</summary>

@@ -75,6 +75,11 @@ internal sealed class CursorPortals(
         }
 
         var rows = new ResultCursor(session, answer.Commands[0].Items[0] with { Command = "SELECT" });
-        return await rows.WriteAsync(writer, execute.RowsMax) is { } interruption ? await extended.RefuseAsync(interruption) : default;
+        if (await rows.WriteAsync(writer, execute.RowsMax) is { } interruption)
+        {
+            return await extended.RefuseAsync(interruption);
+        }
+
+        return default;
     }
 }

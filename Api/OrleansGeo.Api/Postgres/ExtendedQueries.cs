@@ -42,7 +42,11 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             outcome = await DivideAsync(index);
         }
 
-        outcome = outcome.IsDone ? await RunUntilAsync(steps.Count, endsImplicitBlock) : outcome;
+        if (outcome.IsDone)
+        {
+            outcome = await RunUntilAsync(steps.Count, endsImplicitBlock);
+        }
+
         steps.Clear(_answered);
         _batch.Clear();
         _current = null;
@@ -119,7 +123,12 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             return await RefuseAsync(PendingSteps.NoPortal(portal.Name));
         }
 
-        return message is FrontendMessage.Execute && portal!.IsSent ? await RunUntilAsync(index + 1, endsImplicitBlock: false) : default;
+        if (message is FrontendMessage.Execute && portal!.IsSent)
+        {
+            return await RunUntilAsync(index + 1, endsImplicitBlock: false);
+        }
+
+        return default;
     }
 
     private bool NeedsResults(int index) =>
@@ -150,7 +159,12 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         var described = await session.DescribeAsync(statement.Text, statement.ParameterTypes);
         steps.Describe(statement, described.Value, described.Value?.Columns ?? []);
         _fetch = described.Value is { IsFetch: true } ? described.Value : null;
-        return described.IsOk ? default : await RefuseAsync(described.Error);
+        if (described.IsOk)
+        {
+            return default;
+        }
+
+        return await RefuseAsync(described.Error);
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -185,7 +199,11 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             }
         }
 
-        answer = answer is { IsPaused: true } ? await SendAsync(end, endsImplicitBlock) : answer;
+        if (answer is { IsPaused: true })
+        {
+            answer = await SendAsync(end, endsImplicitBlock);
+        }
+
         return answer?.Error is { } error ? Failed(error) : default;
     }
 
@@ -332,7 +350,12 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         var error = await cursor.WriteAsync(writer, rowsMax);
         steps.Grow(portal, cursor.Bytes - keptBytes);
         steps.Follow(result);
-        return error is null ? default : await RefuseAsync(error);
+        if (error is null)
+        {
+            return default;
+        }
+
+        return await RefuseAsync(error);
     }
 
     // The portal may live long, so it gives its rows to the cursor. One row of the unnamed portal is not worth the allocations.

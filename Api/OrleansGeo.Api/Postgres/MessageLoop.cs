@@ -49,7 +49,11 @@ internal sealed class MessageLoop : IDisposable
             }
             else if (message is null)
             {
-                await (_writer.IsFlushDeferred ? _writer.FlushAsync() : default);
+                if (_writer.IsFlushDeferred)
+                {
+                    await _writer.FlushAsync();
+                }
+
                 if (!await _reader.FillAsync(end))
                 {
                     return;
@@ -62,7 +66,14 @@ internal sealed class MessageLoop : IDisposable
             else
             {
                 _caller.CountReceived(_reader.MessageBytes);
-                await (AwaitsEncoding(message) ? HandleAfterStepsAsync() : HandleAsync(message));
+                if (AwaitsEncoding(message))
+                {
+                    await HandleAfterStepsAsync();
+                }
+                else
+                {
+                    await HandleAsync(message);
+                }
             }
         }
     }
@@ -298,7 +309,11 @@ internal sealed class MessageLoop : IDisposable
             if ((await _session.ExecuteAsync([copy.Take(hasMore: true)], endsImplicitBlock: false)).Error is { } error)
             {
                 await FollowAsync(_extended.Failed(error));
-                await (copy.Portal is null ? ReadyAsync() : default);
+                if (copy.Portal is null)
+                {
+                    await ReadyAsync();
+                }
+
                 return;
             }
         }
@@ -307,10 +322,13 @@ internal sealed class MessageLoop : IDisposable
     private async ValueTask EndCopyAsync(PendingCopy copy, GeoError? error)
     {
         _copy = null;
-        if (copy.Portal is { } portal)
+        if (copy.Portal is { } portal && error is null)
         {
-            await FollowAsync(
-                error is null ? await _extended.FinishCopyAsync(portal, copy.Take(hasMore: false)) : await _extended.RefuseAsync(error));
+            await FollowAsync(await _extended.FinishCopyAsync(portal, copy.Take(hasMore: false)));
+        }
+        else if (copy.Portal is not null)
+        {
+            await FollowAsync(await _extended.RefuseAsync(error!));
         }
         else if (error is null)
         {

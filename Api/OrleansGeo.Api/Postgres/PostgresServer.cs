@@ -143,7 +143,8 @@ internal sealed partial class PostgresServer
                 throw new ConnectionEndedException(PostgresError.TooManyConnections, tooMany.Error.Detail);
             case StartupPacket.Startup startup:
                 var address = (connection.RemoteEndPoint as IPEndPoint)?.Address;
-                return await handshake.AuthenticateAsync(startup, _services, address) is { } caller ? (startup, caller) : null;
+                var caller = await handshake.AuthenticateAsync(startup, _services, address);
+                return caller is null ? null : (startup, caller);
             default:
                 return null;
         }

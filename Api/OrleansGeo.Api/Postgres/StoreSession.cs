@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using OrleansGeo.Api.Requests;
@@ -8,6 +9,7 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Api.Postgres;
 
 /// <summary>Sends the commands of a connection to the store, and keeps the session between them.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source of cancellation has no timer and no wait handle.")]
 internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller caller, string database, SqlSession start)
 {
     private const string Cancelled = "canceling statement due to user request";
@@ -19,7 +21,6 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private SqlSession _session = start with { IsInProcess = true };
     private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
 
-    // It has no timer and no wait handle, so it needs no disposal.
     private CancellationTokenSource? _running;
     private bool _isAbandoned;
 
@@ -59,7 +60,12 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         (_options, _session) = (_options with { Link = link }, _session with { Link = link });
         var answer = await SendAsync(NewBatch([]) with { IsStart = true });
-        return answer.Error is { } error ? throw new ConnectionEndedException(error) : answer.Node;
+        if (answer.Error is { } error)
+        {
+            throw new ConnectionEndedException(error);
+        }
+
+        return answer.Node;
     }
 
     /// <summary>Executes commands. If the request fails as a whole, the answer has its error and no results.</summary>
@@ -74,10 +80,13 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         try
         {
             // A caller above its limit can still end its transactions, and return connections to its pool.
-            return refusal is null || commands is [] || IsReset(commands)
-                || (commands is [var only] && TransactionControl().IsMatch(only.Text))
-                ? await SendAsync(NewBatch(commands, endsImplicitBlock))
-                : await RefuseAsync(commands, refusal);
+            if (refusal is null || commands is [] || IsReset(commands)
+                || (commands is [var only] && TransactionControl().IsMatch(only.Text)))
+            {
+                return await SendAsync(NewBatch(commands, endsImplicitBlock));
+            }
+
+            return await RefuseAsync(commands, refusal);
         }
         finally
         {
@@ -113,8 +122,16 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         caller.CheckCredential(isInTransaction: true, _hasExecuted);
         caller.Memory.ForgetAnswers();
         Link.BeginTransfer();
-        var piece = Cancellation is { } cancelled ? new(null, cancelled, ResponseMeta.Local())
-            : EndCall(await store.FetchSqlRowsAsync(database, stream, false, _options, BeginCall()));
+        GeoResult<SqlResult> piece;
+        if (Cancellation is { } cancelled)
+        {
+            piece = new(null, cancelled, ResponseMeta.Local());
+        }
+        else
+        {
+            piece = EndCall(await store.FetchSqlRowsAsync(database, stream, false, _options, BeginCall()));
+        }
+
         caller.CountAnswer(new(_session, [new(piece.IsOk ? [piece.Value] : [])]));
         return piece;
     }
@@ -221,7 +238,12 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         lock (_lock)
         {
-            _running = _isAbandoned || Link.Ending is not null ? throw new OperationCanceledException() : new();
+            if (_isAbandoned || Link.Ending is not null)
+            {
+                throw new OperationCanceledException();
+            }
+
+            _running = new();
             return _running.Token;
         }
     }
@@ -261,9 +283,12 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
 
         // The batch may have committed. A connection that continued would confirm a ROLLBACK of it.
-        return PostgresError.StateOf(result.Error) == PostgresError.OutcomeUnknown
-            ? throw new ConnectionEndedException(result.Error)
-            : await RefuseAsync(batch.Commands, result.Error);
+        if (PostgresError.StateOf(result.Error) == PostgresError.OutcomeUnknown)
+        {
+            throw new ConnectionEndedException(result.Error);
+        }
+
+        return await RefuseAsync(batch.Commands, result.Error);
     }
 
     private async Task<SqlBatchAnswer> RefuseAsync(ImmutableArray<SqlCommand> commands, GeoError error)

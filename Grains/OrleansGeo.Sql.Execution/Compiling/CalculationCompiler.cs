@@ -76,8 +76,16 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         _ => null,
     });
 
-    private static int FindOuter(ColumnRef column, Scope scope) => scope.Outer.IndexOf(column.Column) is >= 0 and var index ? index
-        : throw new InvalidOperationException($"The plan reads the column {column.Column}, which no node provides.");
+    private static int FindOuter(ColumnRef column, Scope scope)
+    {
+        var index = scope.Outer.IndexOf(column.Column);
+        if (index < 0)
+        {
+            throw new InvalidOperationException($"The plan reads the column {column.Column}, which no node provides.");
+        }
+
+        return index;
+    }
 
     private Expression LowerSubquery(Subquery query, Scope scope, Func<int> takeSlot)
     {

@@ -34,8 +34,16 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
 
         await using var rightSide = new Side(right, frame, memory, AllRows, isLeft: false);
         var isLimited = goal <= BatchRowsMax;
-        var build = KeepsOrder ? await ChooseBuildInOrderAsync(leftSide, rightSide)
-            : await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax, isLimited);
+        Side build;
+        if (KeepsOrder)
+        {
+            build = await ChooseBuildInOrderAsync(leftSide, rightSide);
+        }
+        else
+        {
+            build = await ChooseBuildAsync(leftSide, rightSide, memory.Space.BytesMax, isLimited);
+        }
+
         var probe = build.IsLeft ? rightSide : leftSide;
         if (build.Buffered.Count == 0 && !ReturnsUnmatched(probe))
         {
@@ -73,8 +81,11 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
     }
 
     // Without left rows, the rest of the right side is needless.
-    private static async ValueTask<Side> ChooseBuildInOrderAsync(Side left, Side right) =>
-        !await right.BufferAsync() || await left.BufferAsync() ? right : left;
+    private static async ValueTask<Side> ChooseBuildInOrderAsync(Side left, Side right)
+    {
+        var buildsRight = !await right.BufferAsync() || await left.BufferAsync();
+        return buildsRight ? right : left;
+    }
 
     // The right side has a head start, so that a small join returns its rows in the order of the left side. A limited join
     // reads on if neither side fits, because it needs only the side that ends first.

@@ -89,7 +89,12 @@ internal sealed class PairingOperator(Operator left, Operator right, KeyComparer
         using var memory = new OperatorMemory(frame);
         var unpaired = new Dictionary<SqlValue[], long>(comparer);
         await using var batches = left.RunAsync(frame, AllRows).GetAsyncEnumerator();
-        bool? hasFirst = BeginsLeft ? await batches.MoveNextAsync() : null;
+        bool? hasFirst = null;
+        if (BeginsLeft)
+        {
+            hasFirst = await batches.MoveNextAsync();
+        }
+
         using var others = await CountRightAsync(frame, unpaired, memory);
         for (var hasMore = hasFirst ?? await batches.MoveNextAsync(); hasMore; hasMore = await batches.MoveNextAsync())
         {

@@ -36,7 +36,11 @@ internal sealed class SortOperator(Operator input, RowOrder order, RowOrder pres
 
                 rows.Add(row);
                 (count, last) = (count + 1, row);
-                worst = rows.RowsInMemory >= trimAt ? await rows.TrimAsync(goal) : worst;
+                if (rows.RowsInMemory >= trimAt)
+                {
+                    worst = await rows.TrimAsync(goal);
+                }
+
                 await frame.Run.SpendAsync(StatementRun.LightWorkBytes);
             }
         }

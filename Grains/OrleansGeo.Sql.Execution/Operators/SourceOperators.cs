@@ -56,7 +56,12 @@ internal sealed class SystemScanOperator(SystemScanNode scan, Calculation? key) 
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
-        var table = scan.Table.Live is { } live ? await frame.Run.LoadAsync(live) : scan.Table;
+        var table = scan.Table;
+        if (table.Live is { } live)
+        {
+            table = await frame.Run.LoadAsync(live);
+        }
+
         foreach (var rows in table.Read(frame.Run.Context, scan.Positions, EvaluateKey(frame)).Chunk(BatchRowsMax))
         {
             await frame.Run.SpendAsync(rows.Sum(MemoryBudget.BytesOf) + (rows.Length * StatementRun.RowWorkBytes));

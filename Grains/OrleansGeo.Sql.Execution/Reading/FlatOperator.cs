@@ -55,7 +55,12 @@ internal sealed class FlatOperator(ReadBuilder reads, FlatStep[] steps) : Operat
     {
         using var memory = frame.Run.Memory.Reserve();
         var read = reads.BuildAsync(frame, [], AllRows, memory);
-        return read.IsCompleted ? read.Result : throw new InvalidOperationException("a flat operator has paused");
+        if (!read.IsCompleted)
+        {
+            throw new InvalidOperationException("a flat operator has paused");
+        }
+
+        return read.Result;
     }
 
     /// <summary>Applies the filters and projections. Returns null if a filter removes the row.</summary>

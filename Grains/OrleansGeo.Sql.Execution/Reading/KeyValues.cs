@@ -44,8 +44,15 @@ internal sealed class KeyValues : IRunState
     public void Reset() => _constant = null;
 
     /// <summary>Returns conditions that each matching row meets, or null if no row can match. An equality gives at most one.</summary>
-    public async ValueTask<ColumnCondition[]?> EvaluateAsync(Frame frame, SqlValue[] row) =>
-        _isConstant ? _constant ??= await ComputeAsync(frame, row) : await ComputeAsync(frame, row);
+    public async ValueTask<ColumnCondition[]?> EvaluateAsync(Frame frame, SqlValue[] row)
+    {
+        if (_isConstant)
+        {
+            return _constant ??= await ComputeAsync(frame, row);
+        }
+
+        return await ComputeAsync(frame, row);
+    }
 
     private async ValueTask<ColumnCondition[]?> ComputeAsync(Frame frame, SqlValue[] row)
     {

@@ -3,7 +3,15 @@ namespace OrleansGeo.Sql.Execution;
 /// <summary>A value, or the error that takes its place when the value is needed.</summary>
 internal readonly record struct Outcome(SqlValue Value, SqlException? Error = null)
 {
-    public SqlValue Get() => Error is null ? Value : throw Error;
+    public SqlValue Get()
+    {
+        if (Error is not null)
+        {
+            throw Error;
+        }
+
+        return Value;
+    }
 }
 
 /// <summary>A run of a subquery that an expression needs for one row.</summary>
@@ -69,7 +77,12 @@ internal sealed class Calculation(Evaluator[] evaluators, int slotCount, long wo
         }
 
         var (results, error) = await EvaluateAllAsync(frame, [row]);
-        return error is null ? results[0] : throw error;
+        if (error is not null)
+        {
+            throw error;
+        }
+
+        return results[0];
     }
 
     /// <summary>Returns the results of the rows before the first that fails, and that row's error.</summary>

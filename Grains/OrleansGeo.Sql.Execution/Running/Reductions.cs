@@ -8,8 +8,12 @@ internal static class Reductions
         SqlValue? value = null;
         await foreach (var batch in plan.RunAsync(frame, goal: 2))
         {
-            value = value is null && batch.Count == 1 ? batch[0][0]
-                : throw new SqlException(SqlStates.CardinalityViolation, "more than one row returned by a subquery used as an expression");
+            if (value is not null || batch.Count != 1)
+            {
+                throw new SqlException(SqlStates.CardinalityViolation, "more than one row returned by a subquery used as an expression");
+            }
+
+            value = batch[0][0];
         }
 
         return value ?? default;

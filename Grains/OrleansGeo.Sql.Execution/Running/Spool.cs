@@ -29,7 +29,12 @@ internal sealed class Spool(Operator definition, Frame frame, bool isLazy) : IAs
     /// <summary>Runs the rest of the definition after its last reader, without storing the rows.</summary>
     public async ValueTask FinishAsync()
     {
-        while (_error is null ? await Open(Operator.AllRows).MoveNextAsync() : throw _error)
+        if (_error is not null)
+        {
+            throw _error;
+        }
+
+        while (await Open(Operator.AllRows).MoveNextAsync())
         {
             await frame.Run.SpendAsync();
         }
@@ -49,9 +54,14 @@ internal sealed class Spool(Operator definition, Frame frame, bool isLazy) : IAs
         PlanTraversal.CheckStack();
         try
         {
-            if (_error is not null || !await input.MoveNextAsync())
+            if (_error is not null)
             {
-                return _error is null ? false : throw _error;
+                throw _error;
+            }
+
+            if (!await input.MoveNextAsync())
+            {
+                return false;
             }
         }
         catch (SqlException error)

@@ -90,7 +90,11 @@ internal sealed class FirstRows(int[] slots, KeyComparer comparer, OperatorMemor
         }
 
         Deferred = 0;
-        await (keys is { Rows.Count: > 0 } ? KeepAsync(keys) : default);
+        if (keys is { Rows.Count: > 0 })
+        {
+            await KeepAsync(keys);
+        }
+
         await foreach (var batch in numbered.DrainAsync())
         {
             yield return batch.ConvertAll(static row => row[1..]);

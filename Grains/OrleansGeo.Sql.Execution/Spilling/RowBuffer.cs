@@ -51,8 +51,12 @@ internal sealed class RowBuffer(OperatorMemory memory) : Spillable(memory)
     public void Add(SqlValue[] row)
     {
         var bytes = Measure(row) + sizeof(long);
-        Count = Count < int.MaxValue ? Count + 1
-            : throw new SqlException(SqlStates.LimitExceeded, $"a step of the statement would hold more than {int.MaxValue} rows");
+        if (Count == int.MaxValue)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a step of the statement would hold more than {int.MaxValue} rows");
+        }
+
+        Count++;
         _open.Add(row);
         (_openBytes, TotalBytes) = (_openBytes + bytes, TotalBytes + bytes);
         Grow(bytes);

@@ -55,9 +55,12 @@ internal sealed class WindowFunction(WindowSlots slots, WindowPartition partitio
         long number = slots.Kind == WindowKind.FirstValue ? 1 : frame.Count;
         if (slots.Kind == WindowKind.NthValue)
         {
-            number = Argument(row, 1) is { IsNull: false, AsInt64: <= 0 }
-                ? throw new SqlException(SqlStates.InvalidNthValue, "argument of nth_value must be greater than zero")
-                : Argument(row, 1).AsInt64;
+            if (Argument(row, 1) is { IsNull: false, AsInt64: <= 0 })
+            {
+                throw new SqlException(SqlStates.InvalidNthValue, "argument of nth_value must be greater than zero");
+            }
+
+            number = Argument(row, 1).AsInt64;
         }
 
         return number >= 1 && number <= frame.Count ? Argument(frame[(int)number - 1], 0) : default;
@@ -68,8 +71,12 @@ internal sealed class WindowFunction(WindowSlots slots, WindowPartition partitio
     {
         if (_buckets is null && Argument(row, 0) is { IsNull: false, AsInt64: var given })
         {
-            _buckets = given > 0 ? (row, given)
-                : throw new SqlException(SqlStates.InvalidNtile, "argument of ntile must be greater than zero");
+            if (given <= 0)
+            {
+                throw new SqlException(SqlStates.InvalidNtile, "argument of ntile must be greater than zero");
+            }
+
+            _buckets = (row, given);
         }
 
         if (_buckets is not var (first, count))

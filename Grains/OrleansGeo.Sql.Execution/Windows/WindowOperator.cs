@@ -14,7 +14,16 @@ internal sealed record CompiledFrame(WindowFrame Frame, Calculation? Offsets, Ra
     /// <summary>Returns the two offsets. They are the same for all rows.</summary>
     public async ValueTask<SqlValue[]> EvaluateAsync(Frame frame)
     {
-        var values = Offsets is null ? new SqlValue[2] : await Offsets.EvaluateAsync(frame, []);
+        SqlValue[] values;
+        if (Offsets is null)
+        {
+            values = new SqlValue[2];
+        }
+        else
+        {
+            values = await Offsets.EvaluateAsync(frame, []);
+        }
+
         Check(Frame.Start, values[0], "starting");
         Check(Frame.End, values[1], "ending");
         return values;
@@ -56,9 +65,12 @@ internal sealed class WindowOperator(Operator input, int width, RowOrder partiti
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         var offsets = await EvaluateOffsetsAsync(frame);
-        var (kind, last) = Last is var (numbers, value) && await value.EvaluateAsync(frame, []) is [{ IsNull: false } bound]
-            ? (numbers, bound.AsInt64)
-            : (WindowKind.RowNumber, long.MaxValue);
+        var (kind, last) = (WindowKind.RowNumber, long.MaxValue);
+        if (Last is var (numbers, value) && await value.EvaluateAsync(frame, []) is [{ IsNull: false } bound])
+        {
+            (kind, last) = (numbers, bound.AsInt64);
+        }
+
         var (output, size, index, group) = (new Batch(), Math.Min(goal, BatchRowsMax), 0, 0);
         using var memory = new OperatorMemory(frame);
         using var partition = new WindowPartition(peers, memory, readers: 4 * (functions.Length + 1));

@@ -24,10 +24,20 @@ internal sealed class SequenceRunner(SequenceCall call) : IDeferredValues
             return;
         }
 
-        var taken = call.Arguments.IsEmpty ? await sink.NextValuesAsync(call.Table, call.Column, requests.Count) : null;
+        if (!call.Arguments.IsEmpty)
+        {
+            foreach (var request in requests)
+            {
+                request.Row.Known[request.Slot] = new(await SetAsync(sink, request.Arguments));
+            }
+
+            return;
+        }
+
+        var taken = await sink.NextValuesAsync(call.Table, call.Column, requests.Count);
         foreach (var (index, request) in requests.Index())
         {
-            request.Row.Known[request.Slot] = new(taken is null ? await SetAsync(sink, request.Arguments) : SqlValue.Int64(taken[index]));
+            request.Row.Known[request.Slot] = new(SqlValue.Int64(taken[index]));
         }
     }
 

@@ -14,8 +14,12 @@ internal static class Assignments
 
         if (to.Kind == TypeKind.Record)
         {
-            return from.Kind == TypeKind.Record ? ConvertRow(RecordValue.Of(value), to.Shape, context) ?? value
-                : throw new SqlException(SqlStates.DatatypeMismatch, $"a value of the type {from.Name} is not a row");
+            if (from.Kind != TypeKind.Record)
+            {
+                throw new SqlException(SqlStates.DatatypeMismatch, $"a value of the type {from.Name} is not a row");
+            }
+
+            return ConvertRow(RecordValue.Of(value), to.Shape, context) ?? value;
         }
 
         if (to.HasRecords && from.Element is { } element)
@@ -39,8 +43,12 @@ internal static class Assignments
     {
         var type = array.Type.Element ?? throw (array.Type.IsJson ? SqlException.Unsupported("an assignment to a part of a document")
             : new SqlException(SqlStates.DatatypeMismatch, $"a variable of the type {array.Type.Name} has no elements"));
-        var position = !subscript.Value.IsNull ? (int)Convert(subscript, SqlType.Integer, context).AsInt64
-            : throw new SqlException(SqlStates.NullNotAllowed, "the subscript in an assignment must not be null");
+        if (subscript.Value.IsNull)
+        {
+            throw new SqlException(SqlStates.NullNotAllowed, "the subscript in an assignment must not be null");
+        }
+
+        var position = (int)Convert(subscript, SqlType.Integer, context).AsInt64;
         var before = array.Value.IsNull ? [] : array.Value.AsArray;
         if (position < 1 || (before.Length == 0 && position > 1))
         {

@@ -38,9 +38,16 @@ internal sealed class CallResult(BoundRoutine call, Code code, SqlSteps sql)
 
     public async ValueTask ReturnRowsAsync(EmbeddedSql query)
     {
-        var result = call.Result.Kind != TypeKind.Record && sql.TryEvaluate(query) is var (type, value)
-            ? new(new([new("", type)]), [[value]], Count: 1)
-            : await sql.ExecuteAsync(new(query), _routine.ReturnsSet ? SqlSteps.AllRows : 1);
+        CodeRows result;
+        if (call.Result.Kind != TypeKind.Record && sql.TryEvaluate(query) is var (type, value))
+        {
+            result = new(new([new("", type)]), [[value]], Count: 1);
+        }
+        else
+        {
+            result = await sql.ExecuteAsync(new(query), _routine.ReturnsSet ? SqlSteps.AllRows : 1);
+        }
+
         var columns = (result.Shape ?? throw ResultRules.NoRows()).Fields.Select(static field => field.Type);
         AddAll(result, ResultRules.CheckSql([.. columns], call.Result));
     }
@@ -60,8 +67,12 @@ internal sealed class CallResult(BoundRoutine call, Code code, SqlSteps sql)
 
         if (!_routine.IsProcedure && !_routine.Parameters.Any(static one => one.IsOutput))
         {
-            return CodeParser.IsVoid(_routine) ? GatewayFunction.Void
-                : throw new SqlException(SqlStates.NoReturnStatement, "control reached end of function without RETURN");
+            if (!CodeParser.IsVoid(_routine))
+            {
+                throw new SqlException(SqlStates.NoReturnStatement, "control reached end of function without RETURN");
+            }
+
+            return GatewayFunction.Void;
         }
 
         ReturnOutputs();

@@ -29,8 +29,12 @@ internal sealed class CursorSteps(SqlSteps sql) : IDisposable
         var (rows, move) = (Require(step.Cursor).Rows, step.Move);
         if (step.Count is not null)
         {
-            move = await sql.EvaluateAsync(step.Count, SqlType.Integer) is { IsNull: false } given ? move with { Count = given.AsInt64 }
-                : throw new SqlException(SqlStates.NullNotAllowed, "the count of FETCH or MOVE is null");
+            if (await sql.EvaluateAsync(step.Count, SqlType.Integer) is not { IsNull: false } given)
+            {
+                throw new SqlException(SqlStates.NullNotAllowed, "the count of FETCH or MOVE is null");
+            }
+
+            move = move with { Count = given.AsInt64 };
         }
 
         var (count, row) = rows.Move(move);

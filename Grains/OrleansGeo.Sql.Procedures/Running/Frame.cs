@@ -67,8 +67,12 @@ internal sealed class Frame(Code code, CodeState state) : IDisposable
     {
         var (variable, slot) = (place.Variable, _slots[place.Variable.Slot]);
         var value = place.Field is null ? Assignments.Convert(given, slot.Type, state.Context) : WithField(place, slot, given);
-        Define(variable, slot.Type, !value.IsNull || !variable.IsNotNull ? value
-            : throw new SqlException(SqlStates.NullNotAllowed, $"the variable \"{variable.Name}\" is NOT NULL, and cannot be null"));
+        if (value.IsNull && variable.IsNotNull)
+        {
+            throw new SqlException(SqlStates.NullNotAllowed, $"the variable \"{variable.Name}\" is NOT NULL, and cannot be null");
+        }
+
+        Define(variable, slot.Type, value);
     }
 
     /// <summary>Assigns a row to one record, or its values to other variables.</summary>

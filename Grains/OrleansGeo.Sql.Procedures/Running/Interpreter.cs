@@ -17,7 +17,16 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
     public async ValueTask<Step?> RunAsync(Step.Block block)
     {
         await sql.DeclareAsync(block.Declarations);
-        var jump = await (block.Exceptions is { } clause ? RunGuardedAsync(block.Steps, clause) : RunAsync(block.Steps));
+        Step? jump;
+        if (block.Exceptions is { } clause)
+        {
+            jump = await RunGuardedAsync(block.Steps, clause);
+        }
+        else
+        {
+            jump = await RunAsync(block.Steps);
+        }
+
         return jump is Step.Exit { Label: { } label } && label == block.Label ? null : jump;
     }
 
@@ -48,9 +57,14 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
             case Step.Loop loop:
                 return await RepeatAsync(loop);
             case Step.Exit exit:
-                return await sql.HoldsAsync(exit.Condition) ? exit : null;
+                var exits = await sql.HoldsAsync(exit.Condition);
+                return exits ? exit : null;
             case Step.Return end:
-                await (end.Value is null ? default : result.ReturnAsync(end.Value));
+                if (end.Value is not null)
+                {
+                    await result.ReturnAsync(end.Value);
+                }
+
                 return end;
             case Step.ReturnNext { Value: null }:
                 result.ReturnOutputs();
@@ -86,7 +100,12 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
 
     private async ValueTask AssignAsync(Step.Assign step)
     {
-        var subscript = step.Subscript is null ? default : await sql.EvaluateAsync(step.Subscript);
+        TypedValue subscript = default;
+        if (step.Subscript is not null)
+        {
+            subscript = await sql.EvaluateAsync(step.Subscript);
+        }
+
         var value = await sql.EvaluateAsync(step.Value);
         value = step.Subscript is null ? value : Assignments.WithElement(_frame.Read(step.Target), subscript, value, sql.Context);
         _frame.Assign(step.Target, value);
@@ -118,7 +137,12 @@ internal sealed class Interpreter(ICodeHost host, SqlSteps sql, CallResult resul
             }
         }
 
-        return choice.NeedsBranch ? throw new SqlException(SqlStates.CaseNotFound, "case not found") : null;
+        if (choice.NeedsBranch)
+        {
+            throw new SqlException(SqlStates.CaseNotFound, "case not found");
+        }
+
+        return null;
     }
 
     private async ValueTask<Step?> RepeatAsync(Step.Loop loop)

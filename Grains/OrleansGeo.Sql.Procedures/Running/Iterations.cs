@@ -25,7 +25,12 @@ internal sealed class Iterations(SqlSteps sql)
     private async IAsyncEnumerable<bool> CountAsync(Iteration.Numbers loop)
     {
         var (first, last) = (await NumberAsync(loop.First), await NumberAsync(loop.Last));
-        var (by, sign) = (loop.By is null ? 1 : await NumberAsync(loop.By), loop.IsReverse ? -1 : 1);
+        var (by, sign) = (1L, loop.IsReverse ? -1 : 1);
+        if (loop.By is not null)
+        {
+            by = await NumberAsync(loop.By);
+        }
+
         if (by <= 0)
         {
             throw new SqlException(SqlStates.InvalidParameterValue, "the value after BY must be greater than zero");
@@ -38,9 +43,15 @@ internal sealed class Iterations(SqlSteps sql)
         }
     }
 
-    private async ValueTask<long> NumberAsync(EmbeddedSql expression) =>
-        await sql.EvaluateAsync(expression, SqlType.Integer) is { IsNull: false } value ? value.AsInt64
-            : throw new SqlException(SqlStates.NullNotAllowed, "the bounds and the step of FOR must not be null");
+    private async ValueTask<long> NumberAsync(EmbeddedSql expression)
+    {
+        if (await sql.EvaluateAsync(expression, SqlType.Integer) is not { IsNull: false } value)
+        {
+            throw new SqlException(SqlStates.NullNotAllowed, "the bounds and the step of FOR must not be null");
+        }
+
+        return value.AsInt64;
+    }
 
     private async IAsyncEnumerable<bool> ReadAsync(Iteration.Rows loop)
     {

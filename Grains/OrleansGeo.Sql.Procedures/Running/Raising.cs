@@ -32,7 +32,12 @@ internal static class Raising
     {
         if (!await sql.HoldsAsync(assert.Condition))
         {
-            var message = assert.Message is null ? null : await sql.FormatAsync(assert.Message);
+            string? message = null;
+            if (assert.Message is not null)
+            {
+                message = await sql.FormatAsync(assert.Message);
+            }
+
             throw new CodeException(SqlStates.AssertFailure, message ?? "assertion failed");
         }
     }
@@ -41,12 +46,20 @@ internal static class Raising
     {
         var options = ImmutableSortedDictionary<string, string>.Empty;
         options = raise.Condition is { } condition ? options.Add(State, condition) : options;
-        options = raise.Format.IsEmpty ? options : options.Add(Message, await FormatAsync(raise, sql));
+        if (!raise.Format.IsEmpty)
+        {
+            options = options.Add(Message, await FormatAsync(raise, sql));
+        }
+
         foreach (var (name, value) in raise.Options)
         {
             var text = await sql.FormatAsync(value) ?? throw new SqlException(SqlStates.NullNotAllowed, $"the {name} of RAISE is null");
-            options = !options.ContainsKey(name) ? options.Add(name, text)
-                : throw new SqlException(SqlStates.SyntaxError, $"RAISE has its {name} twice");
+            if (options.ContainsKey(name))
+            {
+                throw new SqlException(SqlStates.SyntaxError, $"RAISE has its {name} twice");
+            }
+
+            options = options.Add(name, text);
         }
 
         return options;

@@ -14,8 +14,12 @@ internal static class ResultRules
             return true;
         }
 
-        return result.Kind == TypeKind.Record && Fit(columns, result, Converts) ? false
-            : throw Mismatch(SqlStates.InvalidFunctionDefinition, columns, result);
+        if (result.Kind != TypeKind.Record || !Fit(columns, result, Converts))
+        {
+            throw Mismatch(SqlStates.InvalidFunctionDefinition, columns, result);
+        }
+
+        return false;
 
         static bool Converts(SqlType from, SqlType to) => Conversions.Exists(from, to, CastContext.Assignment);
     }

@@ -34,7 +34,13 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
         {
             (variable.Cursor is null ? null : Cursors)?.Forget(variable);
             frame.Define(variable, like is null ? TypeOfVariable(type, host.Catalog) : frame.TypeOf(like));
-            frame.Assign(new(variable), value is null ? new(SqlType.Text, SqlValue.Null) : await EvaluateAsync(value));
+            TypedValue first = new(SqlType.Text, SqlValue.Null);
+            if (value is not null)
+            {
+                first = await EvaluateAsync(value);
+            }
+
+            frame.Assign(new(variable), first);
         }
     }
 
@@ -49,10 +55,17 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
         }
 
         var (shape, rows, count) = await ExecuteAsync(new(expression), rowsMax: 1);
-        var type = shape!.Fields is [var only] ? only.Type
-            : throw new SqlException(SqlStates.SyntaxError, $"the expression has {shape.Fields.Length} columns");
-        return count <= 1 ? new(type, rows is [var row] ? row[0] : default)
-            : throw new SqlException(SqlStates.CardinalityViolation, "query returned more than one row");
+        if (shape!.Fields is not [var only])
+        {
+            throw new SqlException(SqlStates.SyntaxError, $"the expression has {shape.Fields.Length} columns");
+        }
+
+        if (count > 1)
+        {
+            throw new SqlException(SqlStates.CardinalityViolation, "query returned more than one row");
+        }
+
+        return new(only.Type, rows is [var row] ? row[0] : default);
     }
 
     public async ValueTask<SqlValue> EvaluateAsync(EmbeddedSql expression, SqlType type) =>
@@ -63,18 +76,38 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
         condition is null || (await EvaluateAsync(condition, SqlType.Boolean)).IsTrue;
 
     /// <summary>Returns the text of a value, or null.</summary>
-    public async ValueTask<string?> FormatAsync(EmbeddedSql expression) =>
-        await EvaluateAsync(expression) is (var type, { IsNull: false } value) ? type.Format(value, Context) : null;
+    public async ValueTask<string?> FormatAsync(EmbeddedSql expression)
+    {
+        var (type, value) = await EvaluateAsync(expression);
+        return value.IsNull ? null : type.Format(value, Context);
+    }
 
     /// <summary>Returns all rows of a command that must have some columns.</summary>
-    public async ValueTask<CodeRows> QueryAsync(Command query) => await ExecuteAsync(query, AllRows) is { Shape: not null } rows ? rows
-        : throw CodeRows.NoColumns();
+    public async ValueTask<CodeRows> QueryAsync(Command query)
+    {
+        if (await ExecuteAsync(query, AllRows) is not { Shape: not null } rows)
+        {
+            throw CodeRows.NoColumns();
+        }
+
+        return rows;
+    }
 
     /// <inheritdoc cref="ICodeHost.OpenAsync" path="/summary"/>
-    public async ValueTask<ICodeCursor> OpenAsync(Command query, bool? scrolls) => await host.OpenAsync(
-        !query.IsDynamic ? StatementOf(query.Sql, AllRows) : await ParseAsync(query, AllRows) is [var only] ? only
-            : throw new SqlException(SqlStates.InvalidCursorDefinition, "a cursor needs exactly one statement"),
-        scrolls);
+    public async ValueTask<ICodeCursor> OpenAsync(Command query, bool? scrolls)
+    {
+        if (!query.IsDynamic)
+        {
+            return await host.OpenAsync(StatementOf(query.Sql, AllRows), scrolls);
+        }
+
+        if (await ParseAsync(query, AllRows) is not [var only])
+        {
+            throw new SqlException(SqlStates.InvalidCursorDefinition, "a cursor needs exactly one statement");
+        }
+
+        return await host.OpenAsync(only, scrolls);
+    }
 
     public ValueTask<CodeRows> ExecuteAsync(Command command, int rowsMax) => command.IsDynamic
         ? ExecuteTextAsync(command, rowsMax)
@@ -176,9 +209,13 @@ internal sealed class SqlSteps(ICodeHost host, Frame frame)
         foreach (var (column, position) in outputs.Index())
         {
             var use = call.Variables.Paths.IndexOf(PathOf(arguments.ElementAtOrDefault(position)) ?? "");
-            var target = use >= 0 && !call.Uses[use].Variable.IsConstant ? call.Uses[use] : throw new SqlException(
-                SqlStates.SyntaxError, $"the argument for the output \"{result.Shape!.Fields[column].Name}\" must be a variable");
-            frame.Assign(target, Assignments.At(result.Shape!, result.Rows[0], column));
+            if (use < 0 || call.Uses[use].Variable.IsConstant)
+            {
+                throw new SqlException(
+                    SqlStates.SyntaxError, $"the argument for the output \"{result.Shape!.Fields[column].Name}\" must be a variable");
+            }
+
+            frame.Assign(call.Uses[use], Assignments.At(result.Shape!, result.Rows[0], column));
         }
     }
 }

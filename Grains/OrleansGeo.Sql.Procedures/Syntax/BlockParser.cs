@@ -66,8 +66,10 @@ internal sealed class BlockParser(SqlReader reader, StepParser simple)
         var variable = _names.Create(name.Text) with { IsConstant = isConstant, IsNotNull = _tokens.Accept("not", "null") };
         var value = _tokens.Accept(":=") || _tokens.Accept("=") || _tokens.Accept("default") ? reader.TakeExpression() : null;
         var like = type.IsOfColumn && _names.Find([.. type.Name.Select(static part => part.Text)]) is (var other, null) ? other : null;
-        return value is not null || !variable.IsNotNull ? new(variable, type, like, value)
-            : throw new SqlException(SqlStates.NullNotAllowed, $"variable \"{name.Text}\" is NOT NULL, and needs a default", name.Offset);
+        if (value is null && variable.IsNotNull)
+            throw new SqlException(SqlStates.NullNotAllowed, $"variable \"{name.Text}\" is NOT NULL, and needs a default", name.Offset);
+
+        return new(variable, type, like, value);
     }
 
     private ExceptionClause ParseExceptions()

@@ -64,7 +64,10 @@ internal static class CodeParser
                 : new Step.ReturnRows(reader.StatementOf(text, start, routine.ReturnsSet ? null : 1)));
         }
 
-        return steps.Count > 0 || IsVoid(routine) ? new(Label: null, [], steps.DrainToImmutable()) : throw ResultRules.NoRows();
+        if (steps.Count == 0 && !IsVoid(routine))
+            throw ResultRules.NoRows();
+
+        return new(Label: null, [], steps.DrainToImmutable());
 
         bool HasStatement()
         {
@@ -92,6 +95,9 @@ internal static class CodeParser
         tokens.Refuse("another option of PL/pgSQL than #variable_conflict", "#");
         var block = new BlockParser(reader, new(reader, routine)).ParseOutermost();
         tokens.Accept(";");
-        return tokens.Current.Kind == TokenKind.End ? block : throw tokens.Unexpected();
+        if (tokens.Current.Kind != TokenKind.End)
+            throw tokens.Unexpected();
+
+        return block;
     }
 }

@@ -73,8 +73,15 @@ internal static class ConditionNames
         text.Length == StateLength && text.All(static c => char.IsAsciiDigit(c) || char.IsAsciiLetterUpper(c));
 
     /// <summary>Returns the SQLSTATEs with a name. A few names have two.</summary>
-    public static IEnumerable<string> StatesOf(string name, int? offset = null) => s_states.Contains(name) ? s_states[name]
-        : throw new SqlException(SqlStates.UndefinedObject, $"unrecognized exception condition \"{name}\"", offset);
+    public static IEnumerable<string> StatesOf(string name, int? offset = null)
+    {
+        if (!s_states.Contains(name))
+        {
+            throw new SqlException(SqlStates.UndefinedObject, $"unrecognized exception condition \"{name}\"", offset);
+        }
+
+        return s_states[name];
+    }
 
     /// <summary>Parses a name or SQLSTATE with its code. Returns that as it was written, and its SQLSTATEs.</summary>
     public static (string Text, IEnumerable<string> States) Parse(TokenCursor tokens)
@@ -86,7 +93,11 @@ internal static class ConditionNames
         }
 
         var code = RoutineOptionParser.TakeString(tokens);
-        return IsState(code.Text) ? (code.Text, [code.Text])
-            : throw new SqlException(SqlStates.SyntaxError, "invalid SQLSTATE code", code.Offset);
+        if (!IsState(code.Text))
+        {
+            throw new SqlException(SqlStates.SyntaxError, "invalid SQLSTATE code", code.Offset);
+        }
+
+        return (code.Text, [code.Text]);
     }
 }

@@ -29,7 +29,10 @@ internal sealed class CursorStepParser(SqlReader reader)
         _names.Enter(name.Text);
         var parameters = _tokens.At("(") ? _tokens.TakeListInParentheses(_ => ParseParameter()) : [];
         _tokens.Expect(_tokens.At("is") ? "is" : "for");
-        var query = _tokens.At("execute") ? throw _tokens.Unexpected() : reader.TakeQuery(";");
+        if (_tokens.At("execute"))
+            throw _tokens.Unexpected();
+
+        var query = reader.TakeQuery(";");
         _names.Leave();
         var value = reader.ExpressionOf(Identifiers.QuoteText(name.Text), name.Offset);
         return new(_names.Create(name.Text) with { Cursor = new(parameters, query, scrolls) }, s_name, Like: null, value);
@@ -64,9 +67,10 @@ internal sealed class CursorStepParser(SqlReader reader)
         var start = _tokens.Offset;
         var given = _tokens.TakeListInParentheses(_ => (Name: TakeArgumentName(), Value: reader.TakeExpression(",", ")")));
         var names = given.Select((argument, at) => argument.Name ?? parameters.ElementAtOrDefault(at)?.Variable.Name).ToList();
-        return given.Length == parameters.Length && parameters.All(one => names.Contains(one.Variable.Name))
-            ? [.. parameters.Select(one => one with { Value = given[names.IndexOf(one.Variable.Name)].Value })]
-            : throw SqlReader.Mistake($"the cursor needs one argument for each of its {parameters.Length} parameters", start);
+        if (given.Length != parameters.Length || !parameters.All(one => names.Contains(one.Variable.Name)))
+            throw SqlReader.Mistake($"the cursor needs one argument for each of its {parameters.Length} parameters", start);
+
+        return [.. parameters.Select(one => one with { Value = given[names.IndexOf(one.Variable.Name)].Value })];
     }
 
     private string? TakeArgumentName()
@@ -111,7 +115,9 @@ internal sealed class CursorStepParser(SqlReader reader)
     private Variable TakeCursor()
     {
         var start = _tokens.Offset;
-        return reader.TakePlace() is ({ Cursor: not null } cursor, null) ? cursor
-            : throw new SqlException(SqlStates.DatatypeMismatch, "this variable must be a cursor or a refcursor", start);
+        if (reader.TakePlace() is not ({ Cursor: not null } cursor, null))
+            throw new SqlException(SqlStates.DatatypeMismatch, "this variable must be a cursor or a refcursor", start);
+
+        return cursor;
     }
 }

@@ -21,7 +21,12 @@ internal sealed class EmbeddedSql
         try
         {
             var cursor = new TokenCursor(text, tokens);
-            Parsed = [WithVariables(SqlParser.Parse(cursor) is [var only] ? only : throw cursor.Unexpected(), rowsMax)];
+            if (SqlParser.Parse(cursor) is not [var only])
+            {
+                throw cursor.Unexpected();
+            }
+
+            Parsed = [WithVariables(only, rowsMax)];
         }
         catch (SqlException failure) when (failure.State == SqlStates.FeatureNotSupported)
         {
@@ -44,7 +49,15 @@ internal sealed class EmbeddedSql
     public SqlException? Refusal { get; }
 
     /// <summary>Returns <see cref="Parsed"/>, or fails if it is not supported.</summary>
-    public ImmutableArray<SqlStatement> Require() => Refusal is null ? Parsed : throw new SqlException(Refusal.State, Refusal.Message);
+    public ImmutableArray<SqlStatement> Require()
+    {
+        if (Refusal is not null)
+        {
+            throw new SqlException(Refusal.State, Refusal.Message);
+        }
+
+        return Parsed;
+    }
 
     private SqlStatement WithVariables(SqlStatement statement, int? rowsMax) => statement switch
     {

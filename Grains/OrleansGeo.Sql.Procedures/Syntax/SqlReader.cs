@@ -62,11 +62,17 @@ internal sealed class SqlReader(TokenCursor tokens, VariableScopes names)
                 continue;
             }
 
-            into = into is null ? found : throw Mistake("INTO specified more than once", offset);
+            if (into is not null)
+                throw Mistake("INTO specified more than once", offset);
+
+            into = found;
             blank = (offset - start)..(tokens.TakenEnd - start);
         }
 
-        var text = tokens.Offset > start ? tokens.TextFrom(start).ToArray() : throw tokens.Unexpected();
+        if (tokens.Offset <= start)
+            throw tokens.Unexpected();
+
+        var text = tokens.TextFrom(start).ToArray();
         text.AsSpan(blank).Fill(' ');
         int? rowsMax = into switch { null => null, { IsStrict: true } => 2, _ => 1 };
         return new(new(StatementOf(new(text), start, rowsMax)), into, DiscardsRows: false);
@@ -82,13 +88,17 @@ internal sealed class SqlReader(TokenCursor tokens, VariableScopes names)
         var (start, place) = (tokens.Offset, TakePlace());
         if (place.Variable.Cursor is not null)
             throw SqlException.Unsupported("an assignment to a cursor", start);
-        return !place.Variable.IsConstant ? place
-            : throw new SqlException(SqlStates.ErrorInAssignment, $"variable \"{place.Variable.Name}\" is declared CONSTANT", start);
+        if (place.Variable.IsConstant)
+            throw new SqlException(SqlStates.ErrorInAssignment, $"variable \"{place.Variable.Name}\" is declared CONSTANT", start);
+
+        return place;
     }
 
     public Place TakePlace()
     {
-        var parts = VariableScopes.PartsAt(tokens.Peek) is [_, ..] found ? found : throw tokens.Unexpected();
+        if (VariableScopes.PartsAt(tokens.Peek) is not [_, ..] parts)
+            throw tokens.Unexpected();
+
         var place = names.Find(parts) ?? throw Mistake($"\"{string.Join('.', parts)}\" is not a known variable", tokens.Offset);
         for (var i = 0; i < (2 * parts.Length) - 1; i++)
             tokens.Take();
@@ -104,10 +114,16 @@ internal sealed class SqlReader(TokenCursor tokens, VariableScopes names)
         {
             depth += tokens.At("(") || tokens.At("[") ? 1 : 0;
             depth -= tokens.At(")") || tokens.At("]") ? 1 : 0;
-            _ = depth >= 0 ? tokens.Take() : throw tokens.Unexpected();
+            if (depth < 0)
+                throw tokens.Unexpected();
+
+            tokens.Take();
         }
 
-        return tokens.Offset > start ? $"{tokens.TextFrom(start)}" : throw tokens.Unexpected();
+        if (tokens.Offset <= start)
+            throw tokens.Unexpected();
+
+        return $"{tokens.TextFrom(start)}";
     }
 
     /// <summary>Parses a statement that begins at an offset of the code.</summary>
@@ -124,7 +140,12 @@ internal sealed class SqlReader(TokenCursor tokens, VariableScopes names)
         }
     }
 
-    private EmbeddedSql QueryOf(string text, int start) => StatementOf(text, start) is { Parsed: not [CreateTableAsStatement] } query
-        ? query
-        : throw Mistake("INTO is not allowed here", tokens.Offset);
+    private EmbeddedSql QueryOf(string text, int start)
+    {
+        var query = StatementOf(text, start);
+        if (query.Parsed is [CreateTableAsStatement])
+            throw Mistake("INTO is not allowed here", tokens.Offset);
+
+        return query;
+    }
 }

@@ -43,9 +43,14 @@ internal sealed class StepParser(SqlReader reader, RoutineSyntax routine)
     private Step.Exit ParseExit(Token keyword)
     {
         var (label, continues) = (_tokens.At(";") || _tokens.At("when") ? null : _tokens.TakeLabel().Text, keyword.Is("continue"));
-        return reader.Names.CanExit(label, continues) ? new(label, continues, ExpressionAfter("when")) : throw SqlReader.Mistake(
-            $"{keyword.Text.ToUpperInvariant()} is outside of a loop{(label is null ? "" : $" with the label \"{label}\"")}",
-            keyword.Offset);
+        if (!reader.Names.CanExit(label, continues))
+        {
+            throw SqlReader.Mistake(
+                $"{keyword.Text.ToUpperInvariant()} is outside of a loop{(label is null ? "" : $" with the label \"{label}\"")}",
+                keyword.Offset);
+        }
+
+        return new(label, continues, ExpressionAfter("when"));
     }
 
     private Step ParseReturn()
@@ -62,9 +67,14 @@ internal sealed class StepParser(SqlReader reader, RoutineSyntax routine)
     {
         if (isNeeded)
             return reader.TakeExpression();
-        return _tokens.At(";") ? null : throw new SqlException(
-            routine.IsProcedure ? SqlStates.SyntaxError : SqlStates.DatatypeMismatch,
-            "this RETURN cannot have a value, because the result is void, a set, or that of OUT parameters", _tokens.Offset);
+        if (!_tokens.At(";"))
+        {
+            throw new SqlException(
+                routine.IsProcedure ? SqlStates.SyntaxError : SqlStates.DatatypeMismatch,
+                "this RETURN cannot have a value, because the result is void, a set, or that of OUT parameters", _tokens.Offset);
+        }
+
+        return null;
     }
 
     private Step.Raise ParseRaise()
@@ -83,15 +93,18 @@ internal sealed class StepParser(SqlReader reader, RoutineSyntax routine)
     {
         var pieces = format.Text.Replace("%%", "\0", StringComparison.Ordinal).Split('%');
         var values = _tokens.Accept(",") ? _tokens.TakeList(_ => reader.TakeExpression(",", "using")) : [];
-        return values.Length == pieces.Length - 1
-            ? raise with { Format = [.. pieces.Select(static piece => piece.Replace('\0', '%'))], Values = values }
-            : throw SqlReader.Mistake($"RAISE has {pieces.Length - 1} placeholders and {values.Length} values", format.Offset);
+        if (values.Length != pieces.Length - 1)
+            throw SqlReader.Mistake($"RAISE has {pieces.Length - 1} placeholders and {values.Length} values", format.Offset);
+
+        return raise with { Format = [.. pieces.Select(static piece => piece.Replace('\0', '%'))], Values = values };
     }
 
     private (string, EmbeddedSql) ParseOption()
     {
-        var isKnown = _tokens.Current.Word is "errcode" or "message" || CodeException.FieldNames.Contains(_tokens.Current.Word);
-        var name = isKnown ? _tokens.Take().Text : throw _tokens.Unexpected();
+        if (_tokens.Current.Word is not ("errcode" or "message") && !CodeException.FieldNames.Contains(_tokens.Current.Word))
+            throw _tokens.Unexpected();
+
+        var name = _tokens.Take().Text;
         ExpectAssignment();
         return (name, reader.TakeExpression(","));
     }
@@ -107,7 +120,10 @@ internal sealed class StepParser(SqlReader reader, RoutineSyntax routine)
             if (_tokens.Current.Word is "pg_context" or "pg_exception_context")
                 throw SqlException.Unsupported(_tokens.Current.Text.ToUpperInvariant(), _tokens.Offset);
             var isKnown = isStacked ? CodeException.HasItem(_tokens.Current.Word) : _tokens.At("row_count");
-            return (target, isKnown ? _tokens.Take().Text : throw _tokens.Unexpected());
+            if (!isKnown)
+                throw _tokens.Unexpected();
+
+            return (target, _tokens.Take().Text);
         }));
     }
 }

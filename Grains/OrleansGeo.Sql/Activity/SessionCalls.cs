@@ -30,12 +30,17 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
     public async Task<SqlValue> OwnPidAsync()
     {
         var origin = _run.Scope.Origin;
-        if (!origin.IsConnection && _run.Request.Whole.Sql.Connection is not null)
+        if (origin.IsConnection)
+        {
+            return SqlValue.Int64(origin.Pid);
+        }
+
+        if (_run.Request.Whole.Sql.Connection is not null)
         {
             throw SqlException.Unsupported("pg_backend_pid on a SQL port in a process without a node");
         }
 
-        return SqlValue.Int64(origin.IsConnection ? origin.Pid : (await FindOwnAsync()).Pid);
+        return SqlValue.Int64((await FindOwnAsync()).Pid);
     }
 
     public async Task<SqlValue> BlockersAsync(int pid) =>
@@ -50,7 +55,13 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
         }
 
         // A statement that ends many sessions has usually listed them, which saves a round trip for each.
-        var session = (live.HasRead(ListAsync) ? (await FindListedAsync(pid))?.Report : null) ?? await _queries.FindAsync(pid);
+        SessionReport? session = null;
+        if (live.HasRead(ListAsync))
+        {
+            session = (await FindListedAsync(pid))?.Report;
+        }
+
+        session ??= await _queries.FindAsync(pid);
         if (session is not null && Has(_run, RightLevel.Read, session.Database) && await SignalAsync(session, terminates))
         {
             return SqlValue.Boolean(timeoutMs == 0 || await AwaitEndAsync(session, timeoutMs));

@@ -54,8 +54,13 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
             });
         }
 
-        var isVisible = session is not null && (request.Database ?? session.Database) == session.Database;
-        return (isVisible ? await SignalAsync(session!, request.Terminates) : false) switch
+        bool? isFound = false;
+        if (session is not null && (request.Database ?? session.Database) == session.Database)
+        {
+            isFound = await SignalAsync(session, request.Terminates);
+        }
+
+        return isFound switch
         {
             true => scope.Ok(session!),
             false => scope.Fail<SessionReport>(new(GeoErrorKind.NotFound, "session-not-found", $"there is no session {pid}", "pid")),
@@ -66,5 +71,13 @@ internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
     private NodeRecord? NodeOf(int pid) => core.View.Nodes.Values.FirstOrDefault(node => node.Id.Value == WorkOrigin.NodeOf(pid));
 
     private async Task<T?> AskAsync<T>(int pid, StoreRequest<T> question)
-        where T : class => NodeOf(pid) is { } node ? (await nodes.AskAsync(node, question)).Value : null;
+        where T : class
+    {
+        if (NodeOf(pid) is not { } node)
+        {
+            return null;
+        }
+
+        return (await nodes.AskAsync(node, question)).Value;
+    }
 }

@@ -55,8 +55,15 @@ internal sealed class AdvisoryClient : IDisposable
     }
 
     /// <inheritdoc cref="OpenTransaction.Fence"/>
-    public async Task<GeoError?> ConfirmAsync(RequestState scope) =>
-        PlantedBug.Is(BugCommitsUnconfirmed) ? null : (await AskAsync(scope, new(AdvisoryAction.Confirm))).Error;
+    public async Task<GeoError?> ConfirmAsync(RequestState scope)
+    {
+        if (PlantedBug.Is(BugCommitsUnconfirmed))
+        {
+            return null;
+        }
+
+        return (await AskAsync(scope, new(AdvisoryAction.Confirm))).Error;
+    }
 
     /// <summary>Makes a call, and waits if it asks for that. Returns <see cref="RangeOutcome.AdvisoryAnswer.IsDone"/>.</summary>
     /// <exception cref="StoreFailedException">The call has failed, or may not wait any longer.</exception>
@@ -124,7 +131,12 @@ internal sealed class AdvisoryClient : IDisposable
             }
 
             // The search runs during the next wait, so that a lock that is granted meanwhile is used at once.
-            var inCycle = search.IsCompleted && await search is { } found && answer.Blockers.Contains(found) ? found : null;
+            AdvisoryEntry? inCycle = null;
+            if (search.IsCompleted && await search is { } found && answer.Blockers.Contains(found))
+            {
+                inCycle = found;
+            }
+
             if (inCycle is { IsGranted: true })
             {
                 throw new StoreFailedException(LockErrors.AdvisoryDeadlock(call.Lock));
@@ -144,7 +156,8 @@ internal sealed class AdvisoryClient : IDisposable
         // A waiter that only other waiters keep back is the preferred victim, because it can overtake them instead of failing.
         Holder.IsRepeatable = !blocker.IsGranted;
         Holder.NoteWaiting([awaited], LockStrength.Update);
-        return await _core.Locks.IsVictimAsync(Holder, awaited, _core.Host.Self.Id) ? blocker : null;
+        var isVictim = await _core.Locks.IsVictimAsync(Holder, awaited, _core.Host.Self.Id);
+        return isVictim ? blocker : null;
     }
 
     private async Task<RangeOutcome.AdvisoryAnswer> AskAsync(RequestState scope, AdvisoryCall call)

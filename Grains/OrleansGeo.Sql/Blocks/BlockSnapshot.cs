@@ -87,7 +87,10 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         }
 
         _pinned?.UnionWith(PinnableOf(sql.Core.View, plan.Tables, _timestamp!.Value));
-        await (Queries is null ? Task.CompletedTask : BeginQueriesAsync(scope, plan, Queries));
+        if (Queries is not null)
+        {
+            await BeginQueriesAsync(scope, plan, Queries);
+        }
     }
 
     /// <summary>Returns the timestamp at which all queries of the block read; null if its level has none.</summary>
@@ -99,9 +102,18 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             return null;
         }
 
-        await (IsDue ? TakeAsync(scope, isReadOnly) : Task.CompletedTask);
-        IsExported = _pinned is not null ? true : throw new StoreFailedException(SqlErrors.SerializationFailure(
-            "the transaction has no snapshot, because a leaseholder did not answer or it became READ ONLY after a query", facts: null));
+        if (IsDue)
+        {
+            await TakeAsync(scope, isReadOnly);
+        }
+
+        if (_pinned is null)
+        {
+            throw new StoreFailedException(SqlErrors.SerializationFailure(
+                "the transaction has no snapshot, because a leaseholder did not answer or it became READ ONLY after a query", facts: null));
+        }
+
+        IsExported = true;
         return (Queries ?? block.State).ReadAt;
     }
 
@@ -155,7 +167,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             return block.State.ReadAt;
         }
 
-        await (plan.Tables.Any(ReadsNewest) ? MoveQueriesAsync(scope, Queries, block.State.ReadAt ?? default) : Task.CompletedTask);
+        if (plan.Tables.Any(ReadsNewest))
+        {
+            await MoveQueriesAsync(scope, Queries, block.State.ReadAt ?? default);
+        }
+
         return Queries.ReadAt;
     }
 
@@ -165,7 +181,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     {
         if (Queries is not null)
         {
-            await (IsDue ? TakeAsync(scope, isReadOnly: false) : Task.CompletedTask);
+            if (IsDue)
+            {
+                await TakeAsync(scope, isReadOnly: false);
+            }
+
             await MoveQueriesAsync(scope, Queries, to);
         }
     }

@@ -29,10 +29,16 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     }
 
     /// <summary>Returns the table with a name in a LOCK TABLE, or the tables of that view.</summary>
-    public static List<TableInfo> TablesOf(TableSyntax name, StoreCatalog catalog) =>
-        StoredViews.TablesOf(StoreCatalog.InfoOf(TableResolution.FindTableOrView(name, catalog)), catalog).ToList() is [_, ..] tables
-            ? tables
-            : throw SqlException.Unsupported("LOCK of a view without tables", name.Offset);
+    public static List<TableInfo> TablesOf(TableSyntax name, StoreCatalog catalog)
+    {
+        var tables = StoredViews.TablesOf(StoreCatalog.InfoOf(TableResolution.FindTableOrView(name, catalog)), catalog).ToList();
+        if (tables.Count == 0)
+        {
+            throw SqlException.Unsupported("LOCK of a view without tables", name.Offset);
+        }
+
+        return tables;
+    }
 
     /// <summary>
     /// Returns true if the plan may run. After false, its tables may have changed, so the statement must be planned again.
@@ -140,7 +146,11 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         }
 
         scope.UseTablesOf(block.State);
-        StepErrors.Require(own.Length > 0 || followsKeys ? await sql.Drafts.MoveTimestampAsync(scope, draft, draft.SettledAt) : null);
+        if (own.Length > 0 || followsKeys)
+        {
+            StepErrors.Require(await sql.Drafts.MoveTimestampAsync(scope, draft, draft.SettledAt));
+        }
+
         return true;
     }
 }

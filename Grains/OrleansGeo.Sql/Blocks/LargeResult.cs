@@ -53,7 +53,7 @@ internal static class LargeResult
             }
         }
 
-        var copy = SqlTransaction.Begin(sql.Core, block.Database, mayAssume: false);
+        var copy = NewTransactions.Begin(sql.Core, block.Database, mayAssume: false);
         var readAt = await block.Snapshot.FindTimeOfRepetitionAsync(run.Scope, plan);
         (copy.ReadAt, copy.Writes, copy.Stamp, copy.Draft) = (readAt, state.Writes, state.Stamp, state.Draft);
         copy.Nearby = new(sql.Core, sql.Rows, state.Nearby?.Kept ?? KeptWrites.None) { IsRepetition = true };

@@ -24,7 +24,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>The settings of its latest statement, with the changes that the statement has made.</summary>
     public ImmutableSortedDictionary<string, string> Settings { get; private set; } = SqlSession.NoSettings;
 
-    public OpenTransaction State { get; } = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
+    public OpenTransaction State { get; } = NewTransactions.Begin(sql.Core, database, mayAssume: false);
 
     public LockHolder Holder => field ??= new(sql.Core, began) { Tables = State.Tables };
 

@@ -36,10 +36,17 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     public async Task<GeoResult<SqlResults>?> FindEarlierAsync()
     {
         var scope = request.Scope;
-        return _receipt is null ? null
-            : (await _core.RefreshSystemAsync(scope) ?? await sql.Drafts.Receipts.AwaitFreeAsync(scope, _receipt)) is { } error
-                ? scope.Fail<SqlResults>(error)
-            : await FindAsync(scope, _receipt);
+        if (_receipt is null)
+        {
+            return null;
+        }
+
+        if ((await _core.RefreshSystemAsync(scope) ?? await sql.Drafts.Receipts.AwaitFreeAsync(scope, _receipt)) is { } error)
+        {
+            return scope.Fail<SqlResults>(error);
+        }
+
+        return await FindAsync(scope, _receipt);
     }
 
     public async Task<GeoResult<SqlResults>> RunAsync()
@@ -186,8 +193,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         var (block, results, bytes) = (open.Block, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
         foreach (var part in StatementsOf(request.Part))
         {
-            var (result, error) = bytes > RequestRun.ResultBytesMax ? (null, SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
-                : await RunAsync(scope, open, part);
+            var (result, error) = await RunAsync(scope, open, part, resultBytes: bytes);
             if (result is null)
             {
                 error = request.Numbered(error, part.Statements[0]) ?? error!;
@@ -227,8 +233,13 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     }
 
     // As on a connection, only a change of the schema has more time than a request.
-    private async Task<(SqlResult? Result, GeoError? Error)> RunAsync(RequestState scope, Entry open, ScriptPart part)
+    private async Task<(SqlResult? Result, GeoError? Error)> RunAsync(RequestState scope, Entry open, ScriptPart part, long resultBytes)
     {
+        if (resultBytes > RequestRun.ResultBytesMax)
+        {
+            return (null, SqlErrors.Of(RequestRun.ResultTooLarge(), ""));
+        }
+
         if (part.Statements[0] is TransactionStatement control)
         {
             return (new([], []) { Command = control.Tag }, null);
@@ -244,9 +255,15 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         return answer.Error is null ? (answer.Results[0], null) : (null, answer.Error);
     }
 
-    private async Task<GeoError?> RemoveDroppedKeysAsync(RequestState scope, Entry open) =>
-        open.Block.Draft is not { } draft || !DraftRun.WithDroppedKeys(draft).Any() ? null
-        : (await StepAsync(scope, open, part: null, SqlStepEnd.None, DefinitionRunner.TimeMax)).Error;
+    private async Task<GeoError?> RemoveDroppedKeysAsync(RequestState scope, Entry open)
+    {
+        if (open.Block.Draft is not { } draft || !DraftRun.WithDroppedKeys(draft).Any())
+        {
+            return null;
+        }
+
+        return (await StepAsync(scope, open, part: null, SqlStepEnd.None, DefinitionRunner.TimeMax)).Error;
+    }
 
     private async Task<SqlStepAnswer> StepAsync(RequestState scope, Entry open, ScriptPart? part, SqlStepEnd end, TimeSpan time)
     {

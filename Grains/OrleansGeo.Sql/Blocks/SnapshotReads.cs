@@ -106,9 +106,12 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
         _queries.Writes = state.Writes;
         try
         {
-            return await snapshot.NewKeys.IsAnyInSnapshotAsync(run.Scope, table)
-                ? throw Lost(table, "delete", version: null)
-                : await call();
+            if (await snapshot.NewKeys.IsAnyInSnapshotAsync(run.Scope, table))
+            {
+                throw Lost(table, "delete", version: null);
+            }
+
+            return await call();
         }
         catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
         {

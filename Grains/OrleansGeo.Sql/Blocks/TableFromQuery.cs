@@ -88,9 +88,12 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
     private ImmutableArray<ColumnDefinition> ColumnsOf(PartPlan plan)
     {
         var (columns, names) = (plan.Queries[0].Columns, statement.Names);
-        return names.Length > columns.Length
-            ? throw new SqlException(SqlStates.SyntaxError, "too many column names were specified", names[columns.Length].Offset)
-            : [.. columns.Select((one, i) => ColumnOf(i < names.Length ? names[i] : new(one.Name, IsQuoted: true, Offset), one.Type))];
+        if (names.Length > columns.Length)
+        {
+            throw new SqlException(SqlStates.SyntaxError, "too many column names were specified", names[columns.Length].Offset);
+        }
+
+        return [.. columns.Select((one, i) => ColumnOf(i < names.Length ? names[i] : new(one.Name, IsQuoted: true, Offset), one.Type))];
     }
 
     private ColumnDefinition ColumnOf(Identifier name, SqlType type)
@@ -107,11 +110,15 @@ internal sealed class TableFromQuery(SqlServices sql, PartRequest request, Creat
                 SqlStates.InvalidTableDefinition, $"column \"{name.Text}\" has pseudo-type {TypeNames.Display(type)}", Offset);
         }
 
+        if (type.Collation == Collation.Undecided)
+        {
+            throw UndecidedOrder.Error($"the column \"{name.Text}\"").At(Offset);
+        }
+
         int?[] modifiers = [element.Length, element.Precision, element.Scale];
         return new(name, new(TypeNames.Short(type), [.. modifiers.OfType<int>()], type is { Element: not null, IsVector: false }, Offset))
         {
             Collation = type.Collation is not { } collation ? null
-                : collation == Collation.Undecided ? throw UndecidedOrder.Error($"the column \"{name.Text}\"").At(Offset)
                 : new(name with { Text = collation.Schema }, name with { Text = collation.Name }, Offset),
         };
     }

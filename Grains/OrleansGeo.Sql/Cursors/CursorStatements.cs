@@ -15,8 +15,12 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
     {
         if (use.Statement is SessionStatement.Close close)
         {
-            return state.Session.Link?.Cursors?.Close(close.Cursor) == true ? new([], []) { Command = close.Tag }
-                : throw Missing(close.Cursor);
+            if (state.Session.Link?.Cursors?.Close(close.Cursor) != true)
+            {
+                throw Missing(close.Cursor);
+            }
+
+            return new([], []) { Command = close.Tag };
         }
 
         var fetch = (SessionStatement.Fetch)use.Statement;
@@ -69,8 +73,12 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
             if (bytes > RequestRun.ResultBytesMax)
             {
                 var timeout = SessionSettings.StatementTimeoutOf(state.Changed);
-                var first = request.Batch.MayPause ? await sql.Streams.BeginAsync(scope, request.Database, timeout, rows)
-                    : throw RequestRun.ResultTooLarge();
+                if (!request.Batch.MayPause)
+                {
+                    throw RequestRun.ResultTooLarge();
+                }
+
+                var first = await sql.Streams.BeginAsync(scope, request.Database, timeout, rows);
                 return first.Value ?? throw new StoreFailedException(first.Error!);
             }
 

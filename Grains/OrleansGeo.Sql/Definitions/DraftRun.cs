@@ -142,7 +142,12 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         {
             if (edits.Apply(step.Edit) is { } refusal)
             {
-                plan.Notices.Add(step.Excuse?.Code == refusal.Code ? step.Excuse.Value.Notice : throw StepErrors.Of(refusal, step.Offset));
+                if (step.Excuse?.Code != refusal.Code)
+                {
+                    throw StepErrors.Of(refusal, step.Offset);
+                }
+
+                plan.Notices.Add(step.Excuse.Value.Notice);
             }
 
             causes.AddRange(Enumerable.Repeat(step, edits.Work.Count - causes.Count));

@@ -101,9 +101,12 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     {
         if (plan.Truncated.Any(static table => table.HasTriggersFor(TriggerEvent.Truncate)))
         {
-            return RestartsIdentity && plan.Truncated.Any(CachesValues)
-                ? throw SqlException.Unsupported("RESTART IDENTITY of a cached sequence, in a TRUNCATE that fires triggers,")
-                : false;
+            if (RestartsIdentity && plan.Truncated.Any(CachesValues))
+            {
+                throw SqlException.Unsupported("RESTART IDENTITY of a cached sequence, in a TRUNCATE that fires triggers,");
+            }
+
+            return false;
         }
 
         if (PlantedBug.Is(Always) || (RestartsIdentity && plan.Truncated.Any(CachesValues)))
@@ -116,7 +119,8 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         plan.Truncated.ToList().ForEach(part.AddTable);
         var rows = await new RowEstimates(sql.Core, sql.Rows.Catalog).EstimateAsync(part, plan.Truncated.SelectMany(TableChanges.SpansOf));
         _scope.Join([part]);
-        return rows.IsOk ? rows.Value.Rows > DeletedRowsMax : throw new StoreFailedException(rows.Error);
+        StepErrors.Require(rows.Error);
+        return rows.Value!.Rows > DeletedRowsMax;
     }
 
     private bool CachesValues(TableInfo table) => table.Spec.Columns.Index()

@@ -62,10 +62,13 @@ internal static class PendingDefinitions
         }
 
         var name = names.GetValueOrDefault(ForeignKeyName.Of(key), key.Spec.Name);
-        return child.Spec.ForeignKeys.FirstOrDefault(one => one.Name == name) is { } spec
-            && ForeignKey.Of(edits.View, child, spec) is { } next && TypesOf(next).SequenceEqual(TypesOf(key))
-            ? pending with { Key = next }
-            : throw Refusal(pending.Children.IsEmpty ? key.Parent.Table : key.Child);
+        if (child.Spec.ForeignKeys.FirstOrDefault(one => one.Name == name) is not { } spec
+            || ForeignKey.Of(edits.View, child, spec) is not { } next || !TypesOf(next).SequenceEqual(TypesOf(key)))
+        {
+            throw Refusal(pending.Children.IsEmpty ? key.Parent.Table : key.Child);
+        }
+
+        return pending with { Key = next };
     }
 
     // A key that is dropped is judged with its checks.

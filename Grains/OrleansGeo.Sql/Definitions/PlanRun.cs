@@ -58,7 +58,14 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             _isInLastStep = first == steps.Length - 1;
             try
             {
-                await (drafted.Length == 0 ? RunAsync(steps[first], $"{first}") : DraftAsync(drafted, $"draft {first}"));
+                if (drafted.Length == 0)
+                {
+                    await RunAsync(steps[first], $"{first}");
+                }
+                else
+                {
+                    await DraftAsync(drafted, $"draft {first}");
+                }
             }
             catch (SqlException failure) when (_hasChanged)
             {
@@ -113,9 +120,14 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         if (step is not DefinitionStep.Operation operation)
         {
             await AwaitJobsAsync(step);
-            _hasChanged |= step is DefinitionStep.OnTable table
-                ? await CallAsync(table.Call, step, name) is not null
-                : await CallAsync(((DefinitionStep.OnDatabase)step).Call, step, name) is not null;
+            if (step is DefinitionStep.OnTable table)
+            {
+                _hasChanged |= await CallAsync(table.Call, step, name) is not null;
+            }
+            else
+            {
+                _hasChanged |= await CallAsync(((DefinitionStep.OnDatabase)step).Call, step, name) is not null;
+            }
         }
         else if (await CallAsync(operation.Call, step, name) is { } begun)
         {

@@ -24,7 +24,16 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
     /// <exception cref="StoreFailedException">The store has failed, or the request has ended first.</exception>
     public async Task<List<string>> RunAsync()
     {
-        var failure = await (request.Connection is null ? RunBeyondRequestAsync() : RepeatAsync(request.Scope, request.LockTimeout));
+        Exception? failure;
+        if (request.Connection is null)
+        {
+            failure = await RunBeyondRequestAsync();
+        }
+        else
+        {
+            failure = await RepeatAsync(request.Scope, request.LockTimeout);
+        }
+
         if (failure is not null)
         {
             ExceptionDispatchInfo.Throw(failure);
@@ -46,11 +55,13 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         Exception? failure = null;
         for (var round = 0; ; round++)
         {
-            var (answer, _, unread) = _receipt is null ? default
-                : await sql.Drafts.Receipts.FindAsync(scope.Fork(s_commitTimeout), request.Database, _receipt);
-            if (answer is not null || unread is not null)
+            if (_receipt is not null)
             {
-                return Audited(unread is null ? null : new StoreFailedException(unread));
+                var (answer, _, unread) = await sql.Drafts.Receipts.FindAsync(scope.Fork(s_commitTimeout), request.Database, _receipt);
+                if (answer is not null || unread is not null)
+                {
+                    return Audited(unread is null ? null : new StoreFailedException(unread));
+                }
             }
 
             if (failure is not null && (failure is not StoreFailedException { Error.Kind: GeoErrorKind.Conflict } || request.Scope.IsOver))
@@ -58,7 +69,11 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
                 return Audited(failure);
             }
 
-            await (round == 0 ? Task.CompletedTask : _core.BackOffAsync(scope, round));
+            if (round > 0)
+            {
+                await _core.BackOffAsync(scope, round);
+            }
+
             if ((failure = await TryAsync(scope, lockTimeout)) is null)
             {
                 return Audited(failure: null);
@@ -81,7 +96,8 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         }
 
         var holder = new LockHolder(_core, scope.Began) { IsRepeatable = true, Timeout = lockTimeout, Origin = scope.Origin };
-        var (draft, part) = (new CatalogDraft(_core, database, SqlTransaction.Begin(_core, request.Database, false), holder), scope.Fork());
+        var draft = new CatalogDraft(_core, database, NewTransactions.Begin(_core, request.Database, mayAssume: false), holder);
+        var part = scope.Fork();
         try
         {
             var run = new DraftRun(sql, draft) { IsLastStatement = true };

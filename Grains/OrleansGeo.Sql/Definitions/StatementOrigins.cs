@@ -63,9 +63,12 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
             origin = Present(database, core.Host.WallTime, core.Host.Self.Region);
         }
 
-        return origin.Database is not null || statement is DatabaseStatement
-            ? origin
-            : throw new StoreFailedException(CatalogReader.NoDatabase(database));
+        if (origin.Database is null && statement is not DatabaseStatement)
+        {
+            throw new StoreFailedException(CatalogReader.NoDatabase(database));
+        }
+
+        return origin;
     }
 
     private async Task<StatementOrigin> RecallAsync(string database, string key, string text)

@@ -10,8 +10,12 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
     /// <summary>Makes a call that changes nothing.</summary>
     /// <exception cref="StoreFailedException">The call has failed.</exception>
     public async Task<T> ReadAsync<T>(StoreRequest<T> call)
-        where T : class => await AskAsync(call, name: null) is var result && result.IsOk
-        ? result.Value : throw new StoreFailedException(result.Error);
+        where T : class
+    {
+        var result = await AskAsync(call, name: null);
+        StepErrors.Require(result.Error);
+        return result.Value!;
+    }
 
     /// <summary>Returns the idempotency key of the part of the statement with a name; null if the statement has no key.</summary>
     public string? KeyOf(string name) => request.IdempotencyKey is { } key

@@ -15,9 +15,11 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
     /// <summary>Checks the reads that a move of the timestamp leaves to the commit: locked rows, and keys taken as free.</summary>
     public async Task CheckAsync(Func<Key, bool> isClosed)
     {
-        StepErrors.Require(_state.RandomKeys is { HasShown: true } random
-            ? await random.ReadShownAsync(_core, sql.Drafts.Reads, scope, _state)
-            : null);
+        if (_state.RandomKeys is { HasShown: true } random)
+        {
+            StepErrors.Require(await random.ReadShownAsync(_core, sql.Drafts.Reads, scope, _state));
+        }
+
         var unrefreshed = await _core.Host.ScanBesideAsync(() => _state.Rows
             .Where(row => isClosed(row.Key) && (row.Value.IsAssumed || _state.LockedRows.Contains(row.Key)))
             .Select(static row => row.Key).Order().ToArray());
@@ -31,7 +33,10 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
         var locks = block.Holder.Locks;
         var granted = await _core.Host.ScanBesideAsync(() => locks.All.Select(static one => one.Key)
             .Where(key => isClosed(key) && locks.HasGrant(key) && !PlantedBug.Is(BugTrustsLocks)).Distinct().Order().ToImmutableArray());
-        StepErrors.Require(granted.IsEmpty ? null : await block.Locks.Transaction.ConfirmAsync(scope, granted));
+        if (!granted.IsEmpty)
+        {
+            StepErrors.Require(await block.Locks.Transaction.ConfirmAsync(scope, granted));
+        }
     }
 
     /// <summary>Releases the locks and forgets the reads, except those to which a savepoint can return.</summary>

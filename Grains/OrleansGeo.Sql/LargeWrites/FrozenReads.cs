@@ -19,7 +19,7 @@ internal sealed class FrozenReads
     public FrozenReads(SqlServices sql, OpenBlock block)
     {
         (_sql, _block, _writes) = (sql, block, block.State.Writes);
-        State = SqlTransaction.BeginBeside(block.State, mayAssume: false);
+        State = NewTransactions.BeginBeside(block.State, mayAssume: false);
         State.Nearby = new(sql.Core, sql.Rows, KeptWrites.None) { IsRepetition = true };
     }
 

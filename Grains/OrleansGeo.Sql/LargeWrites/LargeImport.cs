@@ -52,9 +52,15 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
         var (target, region) = (write.CurrentOf(table), run.Prepared.Plan.CallerRegion);
         return
         [
-            .. rows.Select(row => StepWrite.TryMap(target, row.Write, row.Id.AsSpan(), region, out var mapped) is { } error
-                ? throw new StoreFailedException(SqlErrors.With(error, SqlCopyData.RowFact, $"{row.Position}"))
-                : mapped),
+            .. rows.Select(row =>
+            {
+                if (StepWrite.TryMap(target, row.Write, row.Id.AsSpan(), region, out var mapped) is { } error)
+                {
+                    throw new StoreFailedException(SqlErrors.With(error, SqlCopyData.RowFact, $"{row.Position}"));
+                }
+
+                return mapped;
+            }),
         ];
     }
 
@@ -66,8 +72,11 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
         }
     }
 
-    private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) =>
-        _thread.OnGatewayAsync(() => run.Scope.IsOver ? throw new StoreFailedException(SqlErrors.OutOfTime) : work());
+    private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) => _thread.OnGatewayAsync(() =>
+    {
+        StepErrors.Require(run.Scope.IsOver ? SqlErrors.OutOfTime : null);
+        return work();
+    });
 
     /// <summary>An insert with its defaults.</summary>
     /// <param name="Position">Its position in the piece of the COPY.</param>

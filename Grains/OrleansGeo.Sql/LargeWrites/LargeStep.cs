@@ -79,9 +79,17 @@ internal sealed class LargeStep(
             }
 
             var (view, written) = (draft.View, LargeWrite.TablesWrittenBy(plan).Select(static table => table.Id).ToArray());
-            var error = PlantedBug.Is(BugPlansBeforeHold) ? null
-                : Array.Exists(written, view.Dropped.ContainsKey) ? DraftHolds.Outdated
-                : await new DraftHolds(sql.Core, sql.Drafts, draft).HoldAsync(_scope, view, written);
+            if (PlantedBug.Is(BugPlansBeforeHold))
+            {
+                return plan;
+            }
+
+            var error = DraftHolds.Outdated;
+            if (!Array.Exists(written, view.Dropped.ContainsKey))
+            {
+                error = await new DraftHolds(sql.Core, sql.Drafts, draft).HoldAsync(_scope, view, written);
+            }
+
             if (!ReferenceEquals(error, DraftHolds.Outdated) || _scope.IsOver)
             {
                 StepErrors.Require(error);

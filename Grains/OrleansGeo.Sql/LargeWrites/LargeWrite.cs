@@ -65,9 +65,16 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         _run.Taken.Import(unused);
         (OfBlock, _inserts) = (new(_run, block.State), new(_tables, _run, memoryOfEntries));
         await _reads.BeginAsync(_scope, draft, prepared.Plan);
-        var result = request.Whole.Sql.Connection!.CopyData?.Rows is { } imported
-            ? await new LargeImport(this, _run, TablesWrittenBy(prepared.Plan)[0]).RunAsync(imported)
-            : (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
+        SqlResult result;
+        if (request.Whole.Sql.Connection!.CopyData?.Rows is { } imported)
+        {
+            result = await new LargeImport(this, _run, TablesWrittenBy(prepared.Plan)[0]).RunAsync(imported);
+        }
+        else
+        {
+            result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
+        }
+
         if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)
         {
             throw LargeWriteRules.Refusal("the statement returns their xmin");
@@ -126,7 +133,10 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             {
                 var chunk = await thread.OnGatewayAsync(() => BeginChunkAsync(Array.TrueForAll(some, isInsert)));
                 await apply(chunk.Transaction, some);
-                first += await thread.OnGatewayAsync(() => TryStoreAsync(chunk)) ? some.Length : 0;
+                if (await thread.OnGatewayAsync(() => TryStoreAsync(chunk)))
+                {
+                    first += some.Length;
+                }
             }
             catch (StoreFailedException failure) when (StatementRestart.LargeWriteOf(failure.Error) is not null && some.Length > 1)
             {
@@ -156,9 +166,12 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         try
         {
             var prepared = await StatementRunner.BindAsync(sql, request);
-            return prepared.Plan.Tables.Select(static table => table.Id).SequenceEqual(admitted.Tables.Select(static table => table.Id))
-                ? prepared
-                : throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+            if (!prepared.Plan.Tables.Select(static table => table.Id).SequenceEqual(admitted.Tables.Select(static table => table.Id)))
+            {
+                throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+            }
+
+            return prepared;
         }
         finally
         {
@@ -176,9 +189,13 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
 
     private async Task<Chunk> BeginChunkAsync(bool hasOnlyInserts)
     {
-        await (PlantedBug.Is(BugKeepsEntries) ? Task.CompletedTask : _inserts.StoreEntriesAsync());
+        if (!PlantedBug.Is(BugKeepsEntries))
+        {
+            await _inserts.StoreEntriesAsync();
+        }
+
         StepErrors.Require(draft.FindLoss());
-        var state = SqlTransaction.BeginBeside(block.State, mayAssume: hasOnlyInserts);
+        var state = NewTransactions.BeginBeside(block.State, mayAssume: hasOnlyInserts);
         (state.ReadAt, state.Stamp) = (HlcTimestamp.Later(draft.SettledAt, sql.Core.Host.Clock), _reads.State.Stamp);
         var chunk = new Chunk(_run, state, [.. _written.Values], Progress.PostponesOwnReferences);
         draft.UpdateTransaction();
@@ -207,7 +224,12 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         }
 
         _hasRowsWithoutStamp |= chunk.State.Stamp is null;
-        return await _tables.StoreAsync(chunk.State, chunk.Tables) is { } taken ? throw chunk.Duplicate(taken) : true;
+        if (await _tables.StoreAsync(chunk.State, chunk.Tables) is { } taken)
+        {
+            throw chunk.Duplicate(taken);
+        }
+
+        return true;
     }
 
     // A row may name a parent of a later chunk, and a parent may be deleted before its children.

@@ -130,13 +130,20 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
 
     private async Task CollectAsync(TableInfo table, List<IndexEntry> entries, long bytes)
     {
-        await (table.Id == _table?.Id ? Task.CompletedTask : StoreEntriesAsync());
+        if (table.Id != _table?.Id)
+        {
+            await StoreEntriesAsync();
+        }
+
         _entries.AddRange(entries);
         (_table, _entryBytes) = (table, _entryBytes + bytes);
         var freeBytesMin = run.Core.Memory.BytesMax / PartsOfBudget;
         var isFull = _entryBytes >= LargeWriteRules.EntryBytesMaxOf(run.Request) || memory.Set(_entryBytes + freeBytesMin) is not null;
         memory.Record(_entryBytes);
-        await (isFull ? StoreEntriesAsync() : Task.CompletedTask);
+        if (isFull)
+        {
+            await StoreEntriesAsync();
+        }
     }
 
     // An entry may have its values only in a folded form, so this reads its row.

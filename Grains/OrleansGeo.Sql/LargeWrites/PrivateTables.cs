@@ -62,7 +62,10 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         await TakeAsync([.. (await FindWrittenAsync()).Where(table => IsPrivate(_state, table) || IsGone(table))], mustStay: []);
         foreach (var table in (await FindWrittenAsync()).Where(table => !DroppedTables.IsKeptName(table.Spec.Name)))
         {
-            await (_state.Limits.IsHalfUsedBy(_state.Writes) ? TakeAsync([CurrentOf(table)], mustStay: []) : Task.CompletedTask);
+            if (_state.Limits.IsHalfUsedBy(_state.Writes))
+            {
+                await TakeAsync([CurrentOf(table)], mustStay: []);
+            }
         }
 
         return _state.Writes.Count < before;
@@ -145,10 +148,15 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         return found![row].Value!;
     }
 
-    private static TableInfo FindIn(SystemView view, TableInfo table) =>
-        view.FindTable(new(table.Database, table.Spec.Name))?.Info is { } current && current.Identity == table.Identity
-            ? current
-            : throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+    private static TableInfo FindIn(SystemView view, TableInfo table)
+    {
+        if (view.FindTable(new(table.Database, table.Spec.Name))?.Info is not { } current || current.Identity != table.Identity)
+        {
+            throw new StoreFailedException(OpenTransactionErrors.TableChanged);
+        }
+
+        return current;
+    }
 
     private static DefinitionStep.Replace CopyOf(TableInfo table)
     {

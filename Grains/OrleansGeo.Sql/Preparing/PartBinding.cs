@@ -299,9 +299,15 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         return new(part.Queries[0], CatalogAt(ReadBound.Strong), types, context, new() { Optimizes = false });
     }
 
-    private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
-        plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw RefusalOfStale(plan)
-            : new(plan, context, bound);
+    private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound)
+    {
+        if (plan.NeedsPresent && bound is not ReadBound.StrongRead)
+        {
+            throw RefusalOfStale(plan);
+        }
+
+        return new(plan, context, bound);
+    }
 
     private SqlException RefusalOfStale(PartPlan plan) => plan is { FirstWritten: null, CallsUseRows: true }
         ? SqlException.Unsupported("a function that reads tables, in a query of stale rows or of the past,", part.Offset)

@@ -54,9 +54,12 @@ internal sealed class Preparer(
         var bound = await RunBesideAsync(request, () => binding.BoundOf(statement));
 
         // It depends on the ranges that are read, and those of later statements are not known.
-        return bound is ReadBound.Bounded
-            ? throw SqlException.Unsupported("with_max_staleness for a block", SystemTimeClause.Of(statement)!.Offset)
-            : ((ReadBound.At)Pin(request.Scope, bound).Bound).Timestamp;
+        if (bound is ReadBound.Bounded)
+        {
+            throw SqlException.Unsupported("with_max_staleness for a block", SystemTimeClause.Of(statement)!.Offset);
+        }
+
+        return ((ReadBound.At)Pin(request.Scope, bound).Bound).Timestamp;
     }
 
     /// <inheritdoc cref="PartBinding.ValuesOf"/>
@@ -126,15 +129,23 @@ internal sealed class Preparer(
     {
         var known = core.View;
         var prepared = await BindAsync(request);
-        prepared = prepared.Plan.Samples.IsEmpty || RunsElsewhere(request, prepared) ? prepared : await ImproveAsync(request, prepared);
+        if (!prepared.Plan.Samples.IsEmpty && !RunsElsewhere(request, prepared))
+        {
+            prepared = await ImproveAsync(request, prepared);
+        }
+
         if (!prepared.Plan.ReadsDefinitions || FixedTimestampReads.IsLocalOnly(prepared.Bound) || PlantedBug.Is(BugTrustsOldView))
         {
             return prepared;
         }
 
         await RefreshAsync(request);
-        return ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases) ? prepared
-            : await BindAsync(request);
+        if (ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases))
+        {
+            return prepared;
+        }
+
+        return await BindAsync(request);
     }
 
     private bool RunsElsewhere(PartRequest request, PreparedPart prepared) =>
@@ -145,7 +156,11 @@ internal sealed class Preparer(
     private async ValueTask<PreparedPart> ImproveAsync(PartRequest request, PreparedPart prepared)
     {
         await samples.RefreshAsync(request.Scope, prepared.Plan.Samples);
-        prepared = samples.AreCurrent(prepared.Plan.Samples) ? prepared : await BindAsync(request);
+        if (!samples.AreCurrent(prepared.Plan.Samples))
+        {
+            prepared = await BindAsync(request);
+        }
+
         if (prepared.Plan is not { Casts: not null, Probes: { } probes } || PlantedBug.Is(BugIgnoresParameters))
         {
             return prepared;
@@ -178,7 +193,10 @@ internal sealed class Preparer(
     {
         var (scope, database) = (request.Scope, request.Whole.Database);
         StepErrors.Require(await core.RefreshSystemAsync(scope));
-        StepErrors.Require(PlantedBug.Is(BugIgnoresAnnouncement) ? null : await TableWait.AwaitPublicationAsync(core, scope, database));
+        if (!PlantedBug.Is(BugIgnoresAnnouncement))
+        {
+            StepErrors.Require(await TableWait.AwaitPublicationAsync(core, scope, database));
+        }
     }
 
     private PartBinding BindingOf(PartRequest request)
@@ -227,9 +245,12 @@ internal sealed class Preparer(
         }
 
         // The literals may give a better plan, and a mistake has its position only in the original text.
-        return isTemplate
-            ? await BindAsync(request with { Part = await WithLiteralsAsync(request) })
-            : await BindAloneAsync(request, BindingOf(request));
+        if (isTemplate)
+        {
+            return await BindAsync(request with { Part = await WithLiteralsAsync(request) });
+        }
+
+        return await BindAloneAsync(request, BindingOf(request));
     }
 
     private async ValueTask<ScriptPart> WithLiteralsAsync(PartRequest request)
@@ -271,9 +292,14 @@ internal sealed class Preparer(
                 past ??= Pin(request.Scope, needed.Bound);
                 request.Scope.SetSubject(needed.Table.Info);
                 var (table, error) = catalog.AsOf(request.Scope, needed.Table, ((ReadBound.At)past.Bound).Timestamp);
-                (var then, error) = table is null ? new(null, error) : await new PastCatalog(core, fixedReads).FindAsync(
+                if (table is null)
+                {
+                    throw new StoreFailedException(error!);
+                }
+
+                (var then, error) = await new PastCatalog(core, fixedReads).FindAsync(
                     request.Scope, new(request.Whole.Database, needed.Name), table.Info, (ReadBound.At)past.Bound);
-                past.Add(needed.Name, needed.Table, table!, then ?? throw new StoreFailedException(error!));
+                past.Add(needed.Name, needed.Table, table, then ?? throw new StoreFailedException(error!));
             }
         }
     }
@@ -282,6 +308,7 @@ internal sealed class Preparer(
     private PastDefinitions Pin(RequestState scope, ReadBound bound)
     {
         var (pin, error) = fixedReads.Named(bound, scope);
-        return error is null ? new(new ReadBound.At(pin.At, pin.LocalOnly), pin.At) : throw new StoreFailedException(error);
+        StepErrors.Require(error);
+        return new(new ReadBound.At(pin.At, pin.LocalOnly), pin.At);
     }
 }

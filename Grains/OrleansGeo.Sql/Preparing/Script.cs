@@ -89,10 +89,15 @@ internal sealed class Script
         }
 
         script.EndPart();
-        return script._begin is not { } begin ? script._parts.DrainToImmutable() : throw new SqlException(
-            SqlStates.FeatureNotSupported,
-            "a transaction over several requests is not supported; send BEGIN and COMMIT in one request, or connect to the port of SQL",
-            begin.Offset);
+        if (script._begin is { } begin)
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                "a transaction over several requests is not supported; send BEGIN and COMMIT in one request, or connect to the port of SQL",
+                begin.Offset);
+        }
+
+        return script._parts.DrainToImmutable();
     }
 
     /// <summary>Reads a text without dividing it: a command of a connection, or a part that another node has cut from its text.</summary>
@@ -117,9 +122,15 @@ internal sealed class Script
         _ => statement as QueryStatement,
     };
 
-    private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax
-        ? ImmutableArray.CreateRange(SqlParser.Parse(text), WithFingerprint, text)
-        : throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");
+    private static ImmutableArray<SqlStatement> StatementsOf(string text)
+    {
+        if (text.Length > SqlText.CharsMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");
+        }
+
+        return ImmutableArray.CreateRange(SqlParser.Parse(text), WithFingerprint, text);
+    }
 
     // The other statements change only the session.
     private static SqlStatement WithFingerprint(SqlStatement statement, string text) =>

@@ -12,11 +12,21 @@ internal static class StatementParameters
 
     /// <summary>Returns the types. A text of the type unknown gets one from its place.</summary>
     /// <exception cref="SqlException">A type is not supported.</exception>
-    public static SqlType[] TypesOf(SqlText sql, SystemView view, string database) => ImmutableCollectionsMarshal.AsArray(
-        sql.Connection is not { ParameterTypes: var oids } ? ImmutableArray.CreateRange(sql.Parameters, TypeOf)
-        : oids.Length == sql.Parameters.Length
-            ? ImmutableArray.CreateRange(oids, static (oid, place) => TypeOf(oid, place.view, place.database), (view, database))
-        : throw new SqlException(SqlStates.ProtocolViolation, $"{sql.Parameters.Length} parameters have {oids.Length} types"))!;
+    public static SqlType[] TypesOf(SqlText sql, SystemView view, string database)
+    {
+        if (sql.Connection is not { ParameterTypes: var oids })
+        {
+            return ImmutableCollectionsMarshal.AsArray(ImmutableArray.CreateRange(sql.Parameters, TypeOf))!;
+        }
+
+        if (oids.Length != sql.Parameters.Length)
+        {
+            throw new SqlException(SqlStates.ProtocolViolation, $"{sql.Parameters.Length} parameters have {oids.Length} types");
+        }
+
+        return ImmutableCollectionsMarshal.AsArray(
+            ImmutableArray.CreateRange(oids, static (oid, place) => TypeOf(oid, place.view, place.database), (view, database)))!;
+    }
 
     /// <summary>Returns the values.</summary>
     /// <exception cref="SqlException">A value does not have its type.</exception>

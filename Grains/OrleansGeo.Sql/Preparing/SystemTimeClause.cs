@@ -19,8 +19,13 @@ internal sealed class SystemTimeClause(IReadOnlyList<SqlType> parameterTypes, Ev
         {
             var time = Of(statement);
             var next = time is null ? bound : new SystemTimeClause(parameterTypes, context).Read(time);
-            bound = bound is ReadBound.StrongRead || bound == next ? next : throw new SqlException(
-                SqlStates.InvalidParameterValue, "all statements of a request read at one time, which is set already", time!.Offset);
+            if (bound is not ReadBound.StrongRead && bound != next)
+            {
+                throw new SqlException(
+                    SqlStates.InvalidParameterValue, "all statements of a request read at one time, which is set already", time!.Offset);
+            }
+
+            bound = next;
         }
 
         return bound;
@@ -47,10 +52,12 @@ internal sealed class SystemTimeClause(IReadOnlyList<SqlType> parameterTypes, Ev
     private ReadBound Read(ExpressionSyntax time) => time switch
     {
         CallSyntax { Name: "follower_read_timestamp", Arguments: [] } => ReadBound.ExactStaleness(s_followerStaleness),
-        CallSyntax { Name: "with_max_staleness", Arguments: [var age] } =>
-            Evaluate(age, SqlType.Interval) is ({ Kind: TypeKind.Interval }, var value) && Interval.Of(value).Length > 0
-                ? ReadBound.BoundedStaleness(LengthOf(Interval.Of(value)))
-                : throw Invalid(time),
+        CallSyntax { Name: "with_max_staleness", Arguments: [var age] } => Evaluate(age, SqlType.Interval) switch
+        {
+            ({ Kind: TypeKind.Interval }, var value) when Interval.Of(value).Length > 0 =>
+                ReadBound.BoundedStaleness(LengthOf(Interval.Of(value))),
+            _ => throw Invalid(time),
+        },
         _ => Evaluate(time, textAs: null) switch
         {
             ({ Kind: TypeKind.Unknown }, var text) when HlcTimestamp.TryParse(text.AsText, out var version) => new ReadBound.At(version),
@@ -75,8 +82,12 @@ internal sealed class SystemTimeClause(IReadOnlyList<SqlType> parameterTypes, Ev
         var value = ExpressionCompiler.Evaluate(expression, context);
         try
         {
-            return value.IsNull ? throw Invalid(syntax)
-                : expression.Type.Kind == TypeKind.Unknown && textAs is not null ? (textAs, textAs.Parse(value.AsText, context))
+            if (value.IsNull)
+            {
+                throw Invalid(syntax);
+            }
+
+            return expression.Type.Kind == TypeKind.Unknown && textAs is not null ? (textAs, textAs.Parse(value.AsText, context))
                 : (expression.Type, value);
         }
         catch (SqlException)

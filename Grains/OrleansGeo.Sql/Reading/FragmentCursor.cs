@@ -45,7 +45,8 @@ internal sealed class FragmentCursor
 
         var scan = new FragmentScan(plan.Layout.Table, partitions, read.Order == ReadOrder.Backward, read.LimitHint);
         var cursor = new FragmentCursor(read, plan, scan, thread, reads, context);
-        return await thread.ReadAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall)) ? cursor : null;
+        var hasBegun = await thread.ReadAsync(() => cursor.TryBeginAsync(scans[0], isOnlyCall));
+        return hasBegun ? cursor : null;
     }
 
     /// <inheritdoc cref="IRowCursor.NextAsync"/>
@@ -60,7 +61,12 @@ internal sealed class FragmentCursor
             return [];
         }
 
-        if ((_plan.NeedsRows ? await DecodeFoundAsync() : DecodeRows()) is { } rows)
+        if (_plan.NeedsRows && await DecodeFoundAsync() is { } found)
+        {
+            return found;
+        }
+
+        if (!_plan.NeedsRows && DecodeRows() is { } rows)
         {
             return rows;
         }

@@ -42,8 +42,12 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
         var name = today.Info.Spec.Name;
         var record = StoredFor(name, today);
         var then = oldest >= record.NamedSince ? record.Info : _byName.GetValueOrDefault(name).Then;
-        return then?.Id == record.Info.Id ? then with { Spec = then.Spec with { Name = name } }
-            : throw new PastDefinitionNeededException(bound, name, record);
+        if (then?.Id != record.Info.Id)
+        {
+            throw new PastDefinitionNeededException(bound, name, record);
+        }
+
+        return then with { Spec = then.Spec with { Name = name } };
     }
 
     /// <summary>Returns a table with the columns that it had.</summary>

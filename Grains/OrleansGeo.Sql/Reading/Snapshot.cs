@@ -38,7 +38,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         var (table, index, _, name) = search;
         scope.AddTable(table);
         scope.ReliesOnSchema |= index is not null;
-        var (found, readAt, error) = await (index is null ? rows.Reads.FindAsync(scope, table, name) : FindByEntryAsync(index, name));
+        var finding = index is null ? rows.Reads.FindAsync(scope, table, name) : FindByEntryAsync(index, name);
+        var (found, readAt, error) = await finding;
         RecordOf(table);
         if (found is null)
         {
@@ -101,7 +102,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches)
     {
         var (pin, error) = rows.FixedReads.Named(await BoundAsync(isOnlyCall: false), scope);
-        Key[] keys = error is null ? [.. searches.Select(static search => search.Name)] : throw new StoreFailedException(error);
+        StepErrors.Require(error);
+        Key[] keys = [.. searches.Select(static search => search.Name)];
         var found = await LookUpAsync(table, keys, pin, areOfIndex: false);
         scope.AddTimestamp(pin.At);
         return Array.ConvertAll<FoundValue, FoundValue?>(found, row => ExpiredRows.Visible(null, table, row, pin.At));
@@ -168,11 +170,16 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     }
 
     // Reads name tables, columns and indexes. After a change, these names may mean something else than when the statement was bound.
-    private TableRecord RecordOf(TableInfo table) =>
-        (core.View.FindTable(NameOf(table)) ?? DroppedTables.Find(core.View, NameOf(table))) is { } now
-        && (now.Info.Id, now.Info.SchemaVersion) == (table.Id, table.SchemaVersion)
-            ? now
-            : throw new StoreFailedException(GatewayServices.Outdated);
+    private TableRecord RecordOf(TableInfo table)
+    {
+        if ((core.View.FindTable(NameOf(table)) ?? DroppedTables.Find(core.View, NameOf(table))) is not { } now
+            || (now.Info.Id, now.Info.SchemaVersion) != (table.Id, table.SchemaVersion))
+        {
+            throw new StoreFailedException(GatewayServices.Outdated);
+        }
+
+        return now;
+    }
 
     // A bounded read has the names of today, so it must not be older than they are. The binder has checked the names of other stale reads.
     private void CheckNames(TableInfo table, HlcTimestamp? at)
@@ -189,7 +196,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     {
         CheckNames(table, result.Meta.ReadTimestamp);
         Taken ??= (result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
-        return result.IsOk ? result.Value : throw new StoreFailedException(result.Error);
+        StepErrors.Require(result.Error);
+        return result.Value!;
     }
 
     private async ValueTask<ReadBound> BoundAsync(bool isOnlyCall)
@@ -204,7 +212,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         {
             var (pin, error) = bound switch
             {
-                ReadBound.StrongRead => MayAskAllRanges ? await LatestAsync() : throw new TimestampNeededException(),
+                ReadBound.StrongRead when MayAskAllRanges => await LatestAsync(),
+                ReadBound.StrongRead => throw new TimestampNeededException(),
                 ReadBound.Bounded bounded => await rows.FixedReads.BoundedAsync(
                     bounded, (await PartsAsync(bounded.LocalOnly)).ConvertAll(static part => part.Range), scope),
                 _ => rows.FixedReads.Named(bound, scope),
@@ -214,7 +223,8 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
                 pin = pin with { At = WhenReadable(pin.At) };
             }
 
-            _fixed = error is null ? new ReadBound.At(pin.At, pin.LocalOnly) : throw new StoreFailedException(error);
+            StepErrors.Require(error);
+            _fixed = new ReadBound.At(pin.At, pin.LocalOnly);
             core.Host.TryObserve(pin.At);
             Taken = (pin.Consistency, pin.At, bound is ReadBound.StrongRead ? 0 : rows.FixedReads.StalenessMs(pin));
         }
@@ -267,12 +277,15 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         var partitions = tables.Take(PlantedBug.Is(BugAsksOneTable) ? 1 : tables.Count).SelectMany(static table => table.Partitions);
         foreach (var span in partitions.Where(static one => one.Region.Length > 0).Select(static one => TableKeys.Span(one.Id)))
         {
-            var (ranges, error) = !localOnly ? await SpansByRange.CoverAsync(core, scope, span)
-                : core.Router.TryCover(core.View, span, out var known) ? (known, null)
-                : (known, rows.FixedReads.TooFresh(HlcTimestamp.Zero));
-            if (error is not null)
+            List<RangeDescriptor> ranges;
+            if (!localOnly)
             {
-                throw new StoreFailedException(error);
+                (ranges, var error) = await SpansByRange.CoverAsync(core, scope, span);
+                StepErrors.Require(error);
+            }
+            else if (!core.Router.TryCover(core.View, span, out ranges))
+            {
+                throw new StoreFailedException(rows.FixedReads.TooFresh(HlcTimestamp.Zero));
             }
 
             parts.AddRange(ranges.Select(range => (range, range.Span.Intersect(span))));

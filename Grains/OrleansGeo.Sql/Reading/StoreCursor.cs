@@ -103,7 +103,15 @@ internal sealed class StoreCursor : IRowCursor
         {
             var asked = _scans[..Math.Min(_scans.Count, _atOnce)];
             _scans.RemoveRange(0, asked.Count);
-            await (_areKeys ? ReadKeysAsync(asked) : ScanAsync(asked));
+            if (_areKeys)
+            {
+                await ReadKeysAsync(asked);
+            }
+            else
+            {
+                await ScanAsync(asked);
+            }
+
             var bytes = _pages.Sum(static page => page.Sum(BytesOf));
             _context.WorkBytes += bytes;
             _atOnce = NextCallSize(asked.Count, bytes, _areKeys ? KeysMax : ScansMax);

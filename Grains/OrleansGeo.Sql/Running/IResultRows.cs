@@ -40,7 +40,10 @@ internal sealed class RequestRows(ResultShape shape, EvaluationContext context) 
             if (shape.Types[i].HasRecords && !row[i].IsNull)
             {
                 bytes += 2L * (values[i].Type == DatumType.Json ? values[i].AsJson() : values[i].AsString()).Length;
-                bytes = bytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge() : bytes;
+                if (bytes > RequestRun.ResultBytesMax)
+                {
+                    throw RequestRun.ResultTooLarge();
+                }
             }
         }
 
@@ -57,10 +60,7 @@ internal class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColu
     private const int RowOverheadBytes = 32;
 
     private readonly ImmutableArray<ImmutableArray<byte>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<byte>>(1);
-    private readonly RowEncoder _encoder = binaryColumns.Length <= 1 || binaryColumns.Length == shape.Types.Length
-        ? new(shape.Types, binaryColumns, context)
-        : throw new SqlException(
-            SqlStates.ProtocolViolation, $"the statement has {shape.Types.Length} columns, but {binaryColumns.Length} formats of results");
+    private readonly RowEncoder _encoder = EncoderOf(shape, binaryColumns, context);
 
     public int Count { get; private set; }
 
@@ -104,6 +104,17 @@ internal class ConnectionRows(ResultShape shape, ImmutableArray<bool> binaryColu
         new(shape.ForConnections, []) { Encoded = new(_rows.DrainToImmutable(), Copy: null) };
 
     protected virtual ImmutableArray<byte> Encode(SqlValue[] row) => _encoder.Encode(row);
+
+    private static RowEncoder EncoderOf(ResultShape shape, ImmutableArray<bool> binaryColumns, EvaluationContext context)
+    {
+        var (columns, formats) = (shape.Types.Length, binaryColumns.Length);
+        if (formats > 1 && formats != columns)
+        {
+            throw new SqlException(SqlStates.ProtocolViolation, $"the statement has {columns} columns, but {formats} formats of results");
+        }
+
+        return new(shape.Types, binaryColumns, context);
+    }
 }
 
 /// <summary>The rows for a connection whose encoding is not UTF-8.</summary>

@@ -18,10 +18,21 @@ internal sealed class QueryAttempts(PartRun run)
     /// <summary>Returns the results.</summary>
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time.</exception>
-    public async ValueTask<GeoResult<SqlResults>> RunAsync() =>
-        (run.Prepared.Plan.ReadsAtMostOnce ? await TryOneCallAsync() : null)
-        ?? (run.Prepared.Bound is ReadBound.StrongRead && AreWide(run.Core, run.Prepared.Plan.Tables) ? await TryTransactionAsync() : null)
-        ?? await ReadAsync(isOneCall: false);
+    public async ValueTask<GeoResult<SqlResults>> RunAsync()
+    {
+        if (run.Prepared.Plan.ReadsAtMostOnce && await TryOneCallAsync() is { } ofOneCall)
+        {
+            return ofOneCall;
+        }
+
+        if (run.Prepared.Bound is ReadBound.StrongRead && AreWide(run.Core, run.Prepared.Plan.Tables)
+            && await TryTransactionAsync() is { } ofTransaction)
+        {
+            return ofTransaction;
+        }
+
+        return await ReadAsync(isOneCall: false);
+    }
 
     private async ValueTask<GeoResult<SqlResults>?> TryOneCallAsync()
     {

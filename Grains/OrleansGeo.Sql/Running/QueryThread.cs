@@ -36,7 +36,16 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(TState state, Func<TState, ValueTask<T>> query)
     {
-        var running = _staysOnGateway ? Begin(state, query) : await BeginBesideAsync(state, query);
+        ValueTask<T> running;
+        if (_staysOnGateway)
+        {
+            running = Begin(state, query);
+        }
+        else
+        {
+            running = await BeginBesideAsync(state, query);
+        }
+
         for (var call = _call; call is not null; call = _call)
         {
             await call.RunAsync();

@@ -136,7 +136,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             var value = await (_calls ??= new(run, this)).CallAsync(function, arguments);
             (function is AdvisoryFunction ? Stack : null)?.Cursors.ForEach(static cursor => cursor.Work.NoteLock());
             Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
-            return Obstacle() is { } error ? throw new StoreFailedException(error) : value;
+            StepErrors.Require(Obstacle());
+            return value;
         });
 
     ValueTask<SqlValue> IQueryHost.CallAsync(BoundRoutine routine, SqlValue[] arguments, PendingChanges? changes) =>

@@ -148,7 +148,13 @@ internal sealed class KeptSamples(GatewayServices core)
     private async Task<bool> TryRefreshAsync(Watch watch, TableInfo table, ImmutableArray<SampledPart> parts)
     {
         var (known, age) = (Find(Current, table), core.Host.Time.GetElapsedTime(watch.SampledAt));
-        if ((known is null ? double.PositiveInfinity : await _sampler.CountChangesAsync(known, parts)) is not { } changes)
+        double? counted = double.PositiveInfinity;
+        if (known is not null)
+        {
+            counted = await _sampler.CountChangesAsync(known, parts);
+        }
+
+        if (counted is not { } changes)
         {
             return false;
         }

@@ -236,8 +236,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             SessionStatement.Set { Value: not null } or SessionStatement.Savepoint
                 when SessionSettings.Reserve(State.Session.Link, _at.Statement) is { } refusal => throw refusal,
             SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
-            SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull =>
-                batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge(),
+            SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull => PauseFullResults(),
             SessionStatement.Fetch or SessionStatement.Close =>
                 new SessionAction.UseCursor((SessionStatement)_at.Statement, TextOf("").Connection!, _at.Command.IsSimple),
             SessionStatement.Prepare or SessionStatement.Execute =>
@@ -248,11 +247,21 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         };
     }
 
+    private SessionAction? PauseFullResults()
+    {
+        if (!batch.MayPause)
+        {
+            throw RequestRun.ResultTooLarge();
+        }
+
+        return Pause();
+    }
+
     private SessionAction? Queue(ScriptPart part)
     {
         if (_at.Query is null && _results.IsFull)
         {
-            return batch.MayPause ? Pause() : throw RequestRun.ResultTooLarge();
+            return PauseFullResults();
         }
 
         // The form of its data depends on the settings that the earlier statements leave.
@@ -346,10 +355,17 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             return _at.Alone is { } part ? DefineInBlock(part) : new SessionAction.Parse(_at.Text);
         }
 
-        return !definition.Changes ? define
-            : IsInLastTransaction ? throw BlockErrors.TokenHasExpired(definition)
-            : IsWholeTransaction(definition) ? define
-            : throw BlockErrors.NotAlone(definition.Command, definition.Offset);
+        if (definition.Changes && IsInLastTransaction)
+        {
+            throw BlockErrors.TokenHasExpired(definition);
+        }
+
+        if (definition.Changes && !IsWholeTransaction(definition))
+        {
+            throw BlockErrors.NotAlone(definition.Command, definition.Offset);
+        }
+
+        return define;
     }
 
     private bool JoinsBlock(DefinitionStatement definition) => _place == DefinitionPlace.InBlock

@@ -84,9 +84,14 @@ internal sealed class Descriptions(SqlServices sql)
     private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request)
     {
         var part = await ParseAsync(scope, request);
+        if (part.Statements.IsEmpty)
+        {
+            return Of(new([], []));
+        }
+
         if (part.Statements is not [var statement])
         {
-            return part.Statements.IsEmpty ? Of(new([], [])) : throw SqlErrors.SeveralStatements();
+            throw SqlErrors.SeveralStatements();
         }
 
         var state = new SessionState(request.Session);

@@ -68,8 +68,12 @@ internal sealed class ResultStreams(SqlServices sql)
 
         stream.Piece = new();
         stream.Asked.SetResult(!request.Ends);
-        return request.Ends ? scope.Ok(new SqlResult([], []))
-            : await TakeAsync(scope, stream, waitsLong: stream.RunsLong && scope.Options.Link is not null);
+        if (request.Ends)
+        {
+            return scope.Ok(new SqlResult([], []));
+        }
+
+        return await TakeAsync(scope, stream, waitsLong: stream.RunsLong && scope.Options.Link is not null);
     }
 
     private async Task<GeoResult<SqlResult>> StartAsync(
@@ -154,12 +158,22 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             var run =
                 new PartRun(sql, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
-            var results = block is not null
-                ? await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync()
-                : (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;
+            SqlResults results;
+            if (block is not null)
+            {
+                results = await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync();
+            }
+            else
+            {
+                results = (await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!;
+            }
+
             last = (results.Items[0], null);
             CountRows(stream, request, results.Items[0]);
-            last = await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error ? (null, error) : last;
+            if (await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error)
+            {
+                last = (null, error);
+            }
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Whole.Sql.Text) is { } error)
         {
@@ -178,7 +192,8 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             while (rows.HasMore)
             {
-                StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : await EmitAsync(stream, scope, rows.TakePiece()));
+                StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : null);
+                StepErrors.Require(await EmitAsync(stream, scope, rows.TakePiece()));
                 await sql.Core.Host.ScanBesideAsync(rows.Advance);
             }
 
@@ -223,7 +238,8 @@ internal sealed class ResultStreams(SqlServices sql)
         stream.Piece.SetResult((piece with { Encoded = piece.Encoded! with { Rest = stream.Id } }, null));
         try
         {
-            return await stream.Asked.Task.WaitAsync(s_idleMax, sql.Core.Host.Time, scope.Cancellation) ? null : SqlErrors.OutOfTime;
+            var wantsMore = await stream.Asked.Task.WaitAsync(s_idleMax, sql.Core.Host.Time, scope.Cancellation);
+            return wantsMore ? null : SqlErrors.OutOfTime;
         }
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
         {

@@ -147,9 +147,34 @@ internal static class SessionSettings
 
     /// <summary>Does the same for the default of a database.</summary>
     /// <inheritdoc cref="Read" path="/exception"/>
-    public static string? ReadDefault(string name, string? value) => name is Isolation or ReadOnly && value is not null
-        ? throw new SqlException(SqlStates.FeatureNotSupported, $"{name} belongs to one transaction; set default_{name} instead")
-        : Read(name, value);
+    public static string? ReadDefault(string name, string? value)
+    {
+        if (name is Isolation or ReadOnly && value is not null)
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, $"{name} belongs to one transaction; set default_{name} instead");
+        }
+
+        return Read(name, value);
+    }
+
+    /// <summary>Returns settings with another value of one, or without that one if the value is null.</summary>
+    /// <exception cref="SqlException">They are too many.</exception>
+    public static ImmutableSortedDictionary<string, string> With(
+        ImmutableSortedDictionary<string, string> settings, string name, string? value)
+    {
+        if (value is null)
+        {
+            return settings.Remove(name);
+        }
+
+        var more = settings.SetItem(name, value);
+        if (more.Count > CountMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a connection can change {CountMax} settings");
+        }
+
+        return more;
+    }
 
     /// <summary>Returns the defaults of a database without those that this build refuses, which must not keep connections out.</summary>
     public static ImmutableSortedDictionary<string, string> UsableOf(ImmutableSortedDictionary<string, string> defaults) =>
@@ -157,10 +182,15 @@ internal static class SessionSettings
 
     /// <summary>Returns the value of a setting for SHOW; null if PostgreSQL does not know it either.</summary>
     /// <exception cref="SqlException">Only PostgreSQL has the setting.</exception>
-    public static string? Show(ImmutableSortedDictionary<string, string> changed, string name) =>
-        PostgresSettings.OfSession.Contains(name) || PostgresSettings.OfServer.Contains(name)
-            ? throw Unsupported(name)
-            : ValueOf(changed, name);
+    public static string? Show(ImmutableSortedDictionary<string, string> changed, string name)
+    {
+        if (PostgresSettings.OfSession.Contains(name) || PostgresSettings.OfServer.Contains(name))
+        {
+            throw Unsupported(name);
+        }
+
+        return ValueOf(changed, name);
+    }
 
     /// <summary>Returns the value for current_setting. A query may run on another node, which does not know the last cost.</summary>
     public static string? InQuery(ImmutableSortedDictionary<string, string> changed, string user, string name) => name switch
@@ -215,7 +245,12 @@ internal static class SessionSettings
         // This setting was never changed, so a reset has its effect.
         if (PostgresSettings.OfSession.Contains(name))
         {
-            return value is null ? null : throw Unsupported(name);
+            if (value is not null)
+            {
+                throw Unsupported(name);
+            }
+
+            return null;
         }
 
         throw PostgresSettings.OfServer.Contains(name) ? Fixed(name) : Unknown(name);

@@ -3,7 +3,7 @@ using Settings = System.Collections.Immutable.ImmutableSortedDictionary<string, 
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The settings, the block and the savepoints of a connection, and the statements that change only these. Pure.</summary>
+/// <summary>The settings and the block of a connection, and the statements that change only these. Pure.</summary>
 /// <param name="session">The state before a batch.</param>
 internal sealed class SessionState(SqlSession session, string? signedIn = null)
 {
@@ -85,7 +85,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     public void Start(Settings defaults) => Session = Session with
     {
         StartSettings = SessionSettings.UsableOf(defaults).SetItems(Session.StartSettings).Aggregate(
-            SqlSession.NoSettings, static (all, one) => With(all, one.Key, SessionSettings.Read(one.Key, one.Value))),
+            SqlSession.NoSettings, static (all, one) => SessionSettings.With(all, one.Key, SessionSettings.Read(one.Key, one.Value))),
     };
 
     /// <summary>Prepares for a statement. Without BEGIN, the statements of a batch are an implicit block.</summary>
@@ -329,7 +329,8 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
                 Session = cleanup.Tag == "DISCARD TEMP" ? TemporarySchema.Discard(Session) : Session;
                 return Done(statement.Tag) with { Subject = cleanup.Subject };
             default:
-                return ChangeSavepoints(statement) with { Savepoints = Block.Savepoints.Length };
+                Session = SessionSavepoints.Execute(Session, statement);
+                return Done(statement.Tag) with { Savepoints = Block.Savepoints.Length };
         }
     }
 
@@ -339,10 +340,6 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     private static string? FlagOf(bool? flag) => flag switch { true => "on", false => "off", null => null };
 
     private static bool IsMode(string name) => name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.SystemTime;
-
-    private static Settings With(Settings settings, string name, string? value) => value is null ? settings.Remove(name)
-        : settings.SetItem(name, value) is { Count: <= SessionSettings.CountMax } more ? more
-        : throw new SqlException(SqlStates.LimitExceeded, $"a connection can change {SessionSettings.CountMax} settings");
 
     private SqlResult Show(SessionStatement.Show show) => ColumnsOf(show) with
     {
@@ -368,7 +365,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
             }
             else
             {
-                Session = Session with { Settings = With(Session.Settings, name, value) };
+                Session = Session with { Settings = SessionSettings.With(Session.Settings, name, value) };
                 Block = Block with { LocalSettings = Block.LocalSettings.Remove(name) };
             }
         }
@@ -421,7 +418,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
             CheckModeMayChange(name, value);
         }
 
-        Block = Block with { LocalSettings = With(Block.LocalSettings, name, value) };
+        Block = Block with { LocalSettings = SessionSettings.With(Block.LocalSettings, name, value) };
     }
 
     // A return to a savepoint would change the mode again, after queries.
@@ -431,58 +428,5 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
         {
             throw new SqlException(SqlStates.ActiveTransaction, $"{name} must be set before any query or savepoint of the transaction");
         }
-    }
-
-    // The open transaction learns of savepoints with its next step.
-    private SqlResult ChangeSavepoints(SessionStatement statement)
-    {
-        if (!Block.IsExplicit)
-        {
-            throw new SqlException(SqlStates.NoActiveTransaction, "savepoints can only be used in transaction blocks");
-        }
-
-        var all = Block.Savepoints;
-        if (statement is SessionStatement.Savepoint added)
-        {
-            Block = all.Length < GeoLimits.SavepointsMax
-                ? Block with
-                {
-                    Savepoints = all.Add(new(added.Name, Block.RollBackTo ?? Block.Steps, Session.Settings, Block.LocalSettings)
-                    {
-                        AdvisoryLevel = Block.AdvisoryLevel,
-                    }),
-                }
-                : throw new SqlException(
-                    SqlStates.LimitExceeded,
-                    $"a transaction can have {GeoLimits.SavepointsMax} savepoints; release those that it does not need");
-            return Done(statement.Tag);
-        }
-
-        var name = (statement as SessionStatement.Release)?.Name ?? ((SessionStatement.RollBackTo)statement).Name;
-        var (position, found) = all.Index().LastOrDefault(one => one.Item.Name == name);
-        if (found is null)
-        {
-            throw new SqlException(SqlStates.UndefinedSavepoint, $"savepoint \"{name}\" does not exist");
-        }
-
-        if (statement is SessionStatement.Release)
-        {
-            // As in PostgreSQL, READ ONLY ends with the savepoint after which it was set.
-            var readOnly = found.LocalSettings.GetValueOrDefault(SessionSettings.ReadOnly);
-            var settings = With(Block.LocalSettings, SessionSettings.ReadOnly, readOnly);
-            Block = Block with { Savepoints = all[..position], LocalSettings = settings };
-            return Done(statement.Tag);
-        }
-
-        Session = Session with { Settings = found.Settings };
-        Block = Block with
-        {
-            Savepoints = all[..(position + 1)],
-            RollBackTo = found.Steps,
-            AdvisoryLevel = found.AdvisoryLevel,
-            LocalSettings = found.LocalSettings,
-            HasFailed = false,
-        };
-        return Done(statement.Tag);
     }
 }

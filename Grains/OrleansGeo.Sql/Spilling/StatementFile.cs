@@ -50,8 +50,12 @@ internal sealed class StatementFile : ISpillFile, ITemporarySpace
             return false;
         }
 
-        _bytes += _quota.TryReserve(bytes) ? bytes
-            : throw OverQuota("all statements of this node together", Settings.NodeBytesMax, "wait until some end");
+        if (!_quota.TryReserve(bytes))
+        {
+            throw OverQuota("all statements of this node together", Settings.NodeBytesMax, "wait until some end");
+        }
+
+        _bytes += bytes;
         return true;
     }
 

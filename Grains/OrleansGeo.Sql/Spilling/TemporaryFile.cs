@@ -98,7 +98,12 @@ internal sealed class TemporaryFile(ITemporarySpace space, Func<SqlException> no
         if (_length + size > _reservedBytes)
         {
             var bytes = Math.Max(size, Math.Clamp(_length / 16, ReservedBytesMin, ReservedBytesMax));
-            _reservedBytes += space.TryReserve(bytes) ? bytes : throw noRoom();
+            if (!space.TryReserve(bytes))
+            {
+                throw noRoom();
+            }
+
+            _reservedBytes += bytes;
         }
 
         _length += size;

@@ -26,8 +26,11 @@ internal sealed class StatisticsCalls(LiveReads reads)
     private async Task<SqlValue> CallAsync(GatewayFunction function, SqlValue[] arguments) => function.Name switch
     {
         StatisticsFunctions.Reset => await ResetAsync(arguments),
-        StatisticsFunctions.DatabaseSize when function.Parameters[0] == SqlType.Oid =>
-            ValueOf(DatabaseWith(arguments[0].AsInt64) is { } database ? await MeasureDatabaseAsync(database) : null),
+        StatisticsFunctions.DatabaseSize when function.Parameters[0] == SqlType.Oid => DatabaseWith(arguments[0].AsInt64) switch
+        {
+            null => SqlValue.Null,
+            var database => ValueOf(await MeasureDatabaseAsync(database)),
+        },
         StatisticsFunctions.DatabaseSize => ValueOf(await MeasureDatabaseAsync(QualifiedNames.PartOf(arguments[0].AsText))),
         _ => ValueOf(await MeasureRelationAsync(function.Name, arguments[0].AsInt64)),
     };

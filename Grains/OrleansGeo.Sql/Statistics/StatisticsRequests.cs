@@ -31,7 +31,12 @@ internal sealed class StatisticsRequests(GatewayServices core, CatalogReader cat
         where T : class
     {
         var (database, error) = await catalog.DatabaseAsync(scope, request.Database);
-        return database is null ? scope.Fail<T>(error!) : scope.Ok(await ask(new(core, scope), database));
+        if (database is null)
+        {
+            return scope.Fail<T>(error!);
+        }
+
+        return scope.Ok(await ask(new(core, scope), database));
     }
 
     private async Task<StatementList> ListAsync(NodePoll nodes, DatabaseRecord database) =>

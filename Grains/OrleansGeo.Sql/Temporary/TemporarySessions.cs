@@ -80,9 +80,18 @@ internal sealed class TemporarySessions(GatewayServices core, OpenConnections co
     private async Task<GeoError?> CatchUpAsync(string database, string schema, NodeId node)
     {
         var scope = core.Host.NewRequest(s_timeout);
-        var error = node == core.Host.Self.Id ? null : await core.RefreshSystemAsync(scope);
+        if (node != core.Host.Self.Id && await core.RefreshSystemAsync(scope) is { } error)
+        {
+            return error;
+        }
+
         var isUnpublished = core.View.AnnouncedDraftIn(database) is { } draft && HeldTables.Of(core.View, draft.Id)
             .Any(table => table.Info.Hold!.Next is { } next && QualifiedNames.SchemaOf(next.Spec.Name) == schema);
-        return error ?? (isUnpublished ? await TableWait.AwaitPublicationAsync(core, scope, database) : null);
+        if (!isUnpublished)
+        {
+            return null;
+        }
+
+        return await TableWait.AwaitPublicationAsync(core, scope, database);
     }
 }

@@ -11,8 +11,12 @@ internal static class TemporarySpecs
     {
         if (!TemporaryNames.IsTable(table.Name))
         {
-            return create.OnCommit is null ? table
-                : throw new SqlException(SqlStates.InvalidTableDefinition, "ON COMMIT can only be used on temporary tables", create.Offset);
+            if (create.OnCommit is not null)
+            {
+                throw new SqlException(SqlStates.InvalidTableDefinition, "ON COMMIT can only be used on temporary tables", create.Offset);
+            }
+
+            return table;
         }
 
         if (create.Locality is { Form: not LocalityForm.Regional }

@@ -35,13 +35,25 @@ internal sealed class WriteTriggers : ITriggerRun
         scope.UseTablesOf(state);
     }
 
-    public async Task<GeoError?> BeginAsync(TableEvent change) =>
-        Has(change, isBefore: true, isForRows: false) ? await RunAsync(change, (queue, call) => queue.BeginAsync(change, call)) : null;
+    public async Task<GeoError?> BeginAsync(TableEvent change)
+    {
+        if (!Has(change, isBefore: true, isForRows: false))
+        {
+            return null;
+        }
+
+        return await RunAsync(change, (queue, call) => queue.BeginAsync(change, call));
+    }
 
     public async Task<(bool IsSkipped, GeoError? Error)> FireBeforeAsync(TableEvent change, Datum[]? old, Datum[]? next)
     {
         var isSkipped = false;
-        var error = Has(change, isBefore: true, isForRows: true) ? await RunAsync(change, FireAsync) : null;
+        GeoError? error = null;
+        if (Has(change, isBefore: true, isForRows: true))
+        {
+            error = await RunAsync(change, FireAsync);
+        }
+
         return (isSkipped, error);
 
         bool IsComputed(int position) => StoredTriggers.IsComputed(change.Table, position);
@@ -61,17 +73,36 @@ internal sealed class WriteTriggers : ITriggerRun
         }
     }
 
-    public async Task<GeoError?> NoteRowAsync(TableEvent change, Datum[]? old, Datum[]? next, int position) =>
-        StoredTriggers.FiredBy(change).Any(static one => !one.IsBefore && StoredTriggers.NeedsRows(one))
-            ? await NoteAsync(change, queue => queue.NoteRow(change, ValuesOf(change, old, queue), ValuesOf(change, next, queue), position))
-            : null;
+    public async Task<GeoError?> NoteRowAsync(TableEvent change, Datum[]? old, Datum[]? next, int position)
+    {
+        if (!StoredTriggers.FiredBy(change).Any(static one => !one.IsBefore && StoredTriggers.NeedsRows(one)))
+        {
+            return null;
+        }
 
-    public async Task<GeoError?> NoteEndAsync(TableEvent change, int position) =>
-        Has(change, isBefore: false, isForRows: false) ? await NoteAsync(change, queue => queue.NoteEnd(change, position)) : null;
+        return await NoteAsync(
+            change, queue => queue.NoteRow(change, ValuesOf(change, old, queue), ValuesOf(change, next, queue), position));
+    }
 
-    public async Task<GeoError?> FireUntilAsync(int position) => _statement?.Queue.HasDue(position) == true
-        ? await RunAsync(change: null, (queue, call) => queue.FireAfterAsync(call, position))
-        : null;
+    public async Task<GeoError?> NoteEndAsync(TableEvent change, int position)
+    {
+        if (!Has(change, isBefore: false, isForRows: false))
+        {
+            return null;
+        }
+
+        return await NoteAsync(change, queue => queue.NoteEnd(change, position));
+    }
+
+    public async Task<GeoError?> FireUntilAsync(int position)
+    {
+        if (_statement?.Queue.HasDue(position) != true)
+        {
+            return null;
+        }
+
+        return await RunAsync(change: null, (queue, call) => queue.FireAfterAsync(call, position));
+    }
 
     public Task<GeoError?> FinishAsync() => RunAsync(change: null, static (queue, call) => queue.FireAfterAsync(call));
 

@@ -19,7 +19,12 @@ internal sealed class ConstraintModes(PartRun run, PreparedQuery query)
     /// <exception cref="StoreFailedException">A deferred check has failed.</exception>
     public async Task<SqlResult> SetAsync(SqlTransaction? transaction)
     {
-        var keys = _syntax.Names.IsEmpty ? null : await FindAsync();
+        HashSet<ForeignKeyName>? keys = null;
+        if (!_syntax.Names.IsEmpty)
+        {
+            keys = await FindAsync();
+        }
+
         await (transaction?.SetModeAsync(keys, _syntax.IsDeferred) ?? Task.CompletedTask);
 
         // BEGIN sets the level of its block.
@@ -61,8 +66,11 @@ internal sealed class ConstraintModes(PartRun run, PreparedQuery query)
             .Select(all => all.Where(one => TableDraft.HasConstraint(one.Spec, text)).ToList())
             .FirstOrDefault(static found => found.Count > 0)
             ?? throw new SqlException(SqlStates.UndefinedObject, $"constraint \"{text}\" does not exist", name.Offset);
-        return _syntax.IsDeferred && !tables.TrueForAll(one => one.Spec.ForeignKeys.Any(key => key.Name == text && key.IsDeferrable))
-            ? throw new SqlException(SqlStates.WrongObjectType, $"constraint \"{text}\" is not deferrable", name.Offset)
-            : tables.Select(table => new ForeignKeyName(table.Identity, text));
+        if (_syntax.IsDeferred && !tables.TrueForAll(one => one.Spec.ForeignKeys.Any(key => key.Name == text && key.IsDeferrable)))
+        {
+            throw new SqlException(SqlStates.WrongObjectType, $"constraint \"{text}\" is not deferrable", name.Offset);
+        }
+
+        return tables.Select(table => new ForeignKeyName(table.Identity, text));
     }
 }

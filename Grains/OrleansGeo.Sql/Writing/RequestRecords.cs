@@ -84,12 +84,22 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     {
         var now = AnchorOf(request, table);
         request.Scope.AddTable(table);
-        foreach (var place in table.Earlier.GroupBy(earlier => AnchorOf(request, earlier.Table)).Where(place => place.Key != now))
+        var places = table.Earlier.GroupBy(earlier => AnchorOf(request, earlier.Table)).Where(place => place.Key != now);
+        foreach (var place in PlantedBug.Is(BugForgetsEarlierPlaces) ? [] : places)
         {
             var fenceVersion = place.Any(static earlier => earlier.LeftAt == HlcTimestamp.Zero) ? table.MinSchemaVersion : 0;
-            var found = PlantedBug.Is(BugForgetsEarlierPlaces) ? null : await (place.First().Table is var then && then.Id != table.Id
-                ? FormerOutcomes.AskAsync(core, request.Scope, then, part => FindAsync(request with { Scope = part }, place.Key, 0))
-                : FindAsync(request, place.Key, fenceVersion));
+            var then = place.First().Table;
+            GeoResult<SqlResults>? found;
+            if (then.Id == table.Id)
+            {
+                found = await FindAsync(request, place.Key, fenceVersion);
+            }
+            else
+            {
+                found = await FormerOutcomes.AskAsync(
+                    core, request.Scope, then, part => FindAsync(request with { Scope = part }, place.Key, 0));
+            }
+
             if (found is { } known)
             {
                 return known;

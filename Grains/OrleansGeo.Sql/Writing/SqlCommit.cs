@@ -33,9 +33,12 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         }
 
         var member = Locks is null || name.IsSome || notBefore is not null ? null : core.Pipelines.TryEnter(state, Locks, rows.Resolver);
-        return await (member is var (version, plan)
-            ? CommitInPipelineAsync(version, plan)
-            : CommitAloneAsync(scope, name, anchor, notBefore));
+        if (member is var (version, plan))
+        {
+            return await CommitInPipelineAsync(version, plan);
+        }
+
+        return await CommitAloneAsync(scope, name, anchor, notBefore);
     }
 
     // The first member of a pipeline commits like any other transaction. So does one whose attempt in the pipeline has failed.
@@ -48,8 +51,12 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         HlcTimestamp? at = null;
         try
         {
-            (at, var error) = Locks!.Follower.Followed is null ? default
-                : await new PipelinedAttempt(core, rows.Resolver, part, version).RunAsync(plan, Locks.Holder);
+            GeoError? error = null;
+            if (Locks!.Follower.Followed is not null)
+            {
+                (at, error) = await new PipelinedAttempt(core, rows.Resolver, part, version).RunAsync(plan, Locks.Holder);
+            }
+
             if (at is null && error is null)
             {
                 (var committedAt, _, error) = await CommitAloneAsync(part, RequestName.None, anchor: null, notBefore: null);
@@ -70,25 +77,54 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     private async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAloneAsync(
         RequestState part, RequestName name, Key? anchor, HlcTimestamp? notBefore)
     {
-        var error = Locks is null ? null : await Locks.Follower.AwaitCommitAsync(part);
-        (var locked, error) = Locks is null || error is not null ? ([], error) : await Locks.PrepareCommitAsync(part);
-        error ??= notBefore is { } lowest && lowest > (state.ReadAt ?? HlcTimestamp.Zero)
-            ? await new OpenReads(core, rows.TransactionReads).MoveTimestampAsync(part, state, lowest)
-            : null;
-        error ??= state.RandomKeys is { HasShown: true } random
-            ? await random.ReadShownAsync(core, new(core, rows.TransactionReads), part, state)
-            : null;
+        (ImmutableArray<Key> locked, GeoError? error) = ([], null);
+        if (Locks is not null && (error = await Locks.Follower.AwaitCommitAsync(part)) is null)
+        {
+            (locked, error) = await Locks.PrepareCommitAsync(part);
+        }
+
+        if (error is null && notBefore is { } lowest && lowest > (state.ReadAt ?? HlcTimestamp.Zero))
+        {
+            error = await new OpenReads(core, rows.TransactionReads).MoveTimestampAsync(part, state, lowest);
+        }
+
+        if (error is null && state.RandomKeys is { HasShown: true } random)
+        {
+            error = await random.ReadShownAsync(core, new(core, rows.TransactionReads), part, state);
+        }
+
         if (error is not null)
         {
             return (default, [], error);
         }
 
-        var body = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
+        OpenBody body;
+        if (state.Writes.Count + state.Rows.Count <= KeysOnThreadMax)
+        {
+            body = MakeBody();
+        }
+        else
+        {
+            body = await core.Host.ScanBesideAsync(MakeBody);
+        }
+
         if (body.Plan.Writes.IsEmpty)
         {
-            error = state.Nearby is null ? null : await body.ConfirmNearbyReadsAsync(part, HasTriedToChange);
-            error ??= locked.IsEmpty ? null : await Locks!.ConfirmAsync(part, locked);
-            error ??= state is { Draft: not null, Fence: { } fence } ? await fence(part) : null;
+            if (state.Nearby is not null)
+            {
+                error = await body.ConfirmNearbyReadsAsync(part, HasTriedToChange);
+            }
+
+            if (error is null && !locked.IsEmpty)
+            {
+                error = await Locks!.ConfirmAsync(part, locked);
+            }
+
+            if (error is null && state is { Draft: not null, Fence: { } fence })
+            {
+                error = await fence(part);
+            }
+
             return (state.ReadAt ?? core.Host.Clock, [], error);
         }
 

@@ -30,7 +30,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <param name="run">The request.</param>
     /// <param name="mayAssume">See <see cref="OpenTransaction.MayAssume"/>.</param>
     public SqlTransaction(PartRun run, bool mayAssume)
-        : this(run, Begin(run.Core, run.Request.Whole.Database, mayAssume))
+        : this(run, NewTransactions.Begin(run.Core, run.Request.Whole.Database, mayAssume))
     {
     }
 
@@ -98,28 +98,6 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     private bool HasReadTooMuch => _state.ScannedRows + _state.Rows.Count > RowsReadMax;
 
-    /// <summary>Returns a transaction that has read and written nothing.</summary>
-    public static OpenTransaction Begin(GatewayServices core, string database, bool mayAssume) =>
-        new(new(core.Host.Self.Id, 0, []), database, new())
-        {
-            Limits = PlantedBug.Is(LargeWriteRules.SmallTransactions) ? TransactionLimits.OfStatements with { RowsMax = 8 }
-                : TransactionLimits.OfStatements,
-            MayAssume = mayAssume,
-            NamesWriters = true,
-        };
-
-    /// <summary>Returns a transaction that has read nothing, and has the tables and the writes of another. It must not commit.</summary>
-    public static OpenTransaction BeginBeside(OpenTransaction other, bool mayAssume) => new(other.Handle, other.Database, new())
-    {
-        Limits = TransactionLimits.OfStatements.Beyond(other.Writes),
-        MayAssume = mayAssume,
-        NamesWriters = true,
-        Tables = other.Tables,
-        Draft = other.Draft,
-        Writes = other.Writes,
-        Stamp = other.Stamp,
-    };
-
     /// <summary>True if an error has ended only this attempt.</summary>
     public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;
 
@@ -129,7 +107,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>Returns a transaction that sees the newest rows and some earlier writes of this one. It must not commit.</summary>
     public SqlTransaction Beside(PartRun run, WriteBuffer writes)
     {
-        var state = BeginBeside(_state, mayAssume: false);
+        var state = NewTransactions.BeginBeside(_state, mayAssume: false);
         state.Writes = writes;
         return new(run, state) { _mayLeave = false };
     }
@@ -153,9 +131,15 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         }
 
         var isTaken = await LockAsync(rows, locking, strength);
-        await (Snapshot is null ? Task.CompletedTask
-            : strength == LockStrength.KeyShare ? RequireSameKeysAsync(table, rows.Where((_, i) => isTaken[i]))
-            : RequireUnchangedAsync(table, rows.Where((_, i) => isTaken[i])));
+        if (Snapshot is not null && strength == LockStrength.KeyShare)
+        {
+            await RequireSameKeysAsync(table, rows.Where((_, i) => isTaken[i]));
+        }
+        else if (Snapshot is not null)
+        {
+            await RequireUnchangedAsync(table, rows.Where((_, i) => isTaken[i]));
+        }
+
         LockedRows?.UnionWith(rows.Zip(isTaken).Where(static one => one.Second).Select(static one => one.First!.Name));
         return isTaken;
     }
@@ -165,7 +149,11 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     {
         var rows = LocationsOf(table, keys);
         await LockAsync(rows, RowLocking.Wait, LockStrength.NoKeyUpdate);
-        await (Snapshot is null ? Task.CompletedTask : RequireUnchangedAsync(table, rows));
+        if (Snapshot is not null)
+        {
+            await RequireUnchangedAsync(table, rows);
+        }
+
         return await FindAsync(table, rows);
     }
 
@@ -254,22 +242,30 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
             LeaveIfElsewhere(writes[0].Row.Table, PlacesOf(writes));
         }
 
-        var error = Locks is null ? null : await Locks.LockRowsAsync(_scope, writes, _caller);
-        if (error is null && Snapshot is not null)
+        if (Locks is not null && await Locks.LockRowsAsync(_scope, writes, _caller) is { } notLocked)
+        {
+            throw RefusalOf(notLocked, write: null);
+        }
+
+        if (Snapshot is not null)
         {
             var deleted = writes.Where(static one => one.Write.Kind == WriteKind.Delete);
             await RequireUnchangedAsync(writes[0].Row.Table, deleted.Select(static one => one.Row));
         }
 
-        var fault = error is null ? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller) : null;
-        error ??= fault?.Error ?? _state.Limits.Check(_state.Writes) ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
-        if (error is null && Snapshot is not null)
+        var fault = await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller);
+        if ((fault?.Error ?? _state.Limits.Check(_state.Writes) ?? await LockEntriesAsync()) is { } error)
+        {
+            throw RefusalOf(error, fault?.WriteIn(writes));
+        }
+
+        if (Snapshot is not null)
         {
             var isCostly = RowLayout.Of(writes[0].Row.Table).HasCostlyIndexes;
             await _core.RunAsync(isCostly, (Snapshot, writes), static step => step.Snapshot.NoteWritten(step.writes));
         }
 
-        return error is null ? true : throw RefusalOf(error, fault?.WriteIn(writes));
+        return true;
     }
 
     /// <inheritdoc cref="LargeWriteRules.CheckAsync"/>
@@ -302,18 +298,6 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     /// <summary>Lets the commit apply the patch of a <see cref="BlindUpdate"/>.</summary>
     public void Patch(KeyWrite patch) => _state.Patch = patch;
-
-    /// <summary>Returns the next value of a sequence that this transaction has restarted; null for other sequences.</summary>
-    public decimal? NextOf(SequenceCounter counter) =>
-        _state.Writes.Find(counter.Key) is { Value: { } row } ? SequenceCounter.Decode(row) : null;
-
-    /// <summary>Changes the next value of a sequence that it has restarted.</summary>
-    public void SetNext(SequenceCounter counter, decimal next) =>
-        _state.Writes = _state.Writes.With(counter.Key, _state.Writes.Find(counter.Key)! with { Value = SequenceCounter.Encode(next) });
-
-    /// <summary>Lets the commit set the next value of a sequence.</summary>
-    public void Restart(SequenceCounter counter, decimal next) => _state.Writes = _state.Writes.With(
-        counter.Key, new(counter.Table, [], SequenceCounter.Encode(next), _state.Writes.NextOrder) { IsEntry = true });
 
     /// <summary>Returns the answer to a transaction that is not committed.</summary>
     public GeoResult<SqlResults> Ok(SqlResults results)
@@ -357,10 +341,16 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
         var firstCascaded = _state.Writes.NextOrder;
         var fault = await enforcer.EnforceAsync(_scope, _state, _caller, isStatement: true, mayDefer);
-        var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
-        (error is null ? Snapshot : null)?.RequireCascadesSeen(firstCascaded);
-        return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
+        if ((fault?.Whole ?? await LockEntriesAsync()) is { } error)
+        {
+            throw new StoreFailedException(SqlErrors.OfRefusal(error));
+        }
+
+        Snapshot?.RequireCascadesSeen(firstCascaded);
+        return true;
     }
+
+    private ValueTask<GeoError?> LockEntriesAsync() => Locks?.LockEntriesAsync(_scope) ?? default;
 
     private async ValueTask<bool[]> LockAsync(RowLocations?[] rows, RowLocking locking, LockStrength strength)
     {
@@ -389,8 +379,14 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
             LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
         }
 
-        Check(Locks is { LocksWhileReading: true } ? await Locks.LockCandidatesAsync(_scope, possible) : null);
-        var (seen, error) = await new TransactionRowLocator(_core, _reads).SeeAsync(_scope, _state, rows);
+        GeoError? error = null;
+        if (Locks is { LocksWhileReading: true })
+        {
+            error = await Locks.LockCandidatesAsync(_scope, possible);
+        }
+
+        Check(error);
+        (var seen, error) = await new TransactionRowLocator(_core, _reads).SeeAsync(_scope, _state, rows);
         Check(error);
         return seen;
     }

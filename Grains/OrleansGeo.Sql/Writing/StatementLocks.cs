@@ -90,7 +90,12 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             }
         }
 
-        return inserts.Count == 0 ? null : await LockNewRowsAsync(scope, inserts);
+        if (inserts.Count == 0)
+        {
+            return null;
+        }
+
+        return await LockNewRowsAsync(scope, inserts);
     }
 
     /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
@@ -168,18 +173,24 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         var named = Named(rows.Zip(places).Where(static one => one.Second.HasValue).Select(static one => (one.First, one.Second!.Value)));
 
         // The foreign keys of a write lock what it gives up.
-        var (skipped, error) = await (isWrite || named.Count == 0 || !ConcernsKeys(rows[0].Table, strength)
+        var taking = isWrite || named.Count == 0 || !ConcernsKeys(rows[0].Table, strength)
             ? Transaction.LockAsync(scope, named, new(strength, waiting), isNeeded: true)
             : new(strength == LockStrength.KeyShare
                 ? Transaction.Keys.ShareRowsAsync(scope, rows[0].Table, named.Keys, waiting)
-                : Transaction.Keys.LockParentsAsync(scope, rows[0].Table, named, waiting)));
+                : Transaction.Keys.LockParentsAsync(scope, rows[0].Table, named, waiting));
+        var (skipped, error) = await taking;
         return (Array.ConvertAll(places, place => place is not { } key || !skipped.Contains(key)), error);
     }
 
     private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindPlacesAsync(RequestState scope, RowLocations[] rows)
     {
         using var read = BeginRead(RowLocking.SkipLocked, strength: null);
-        return rows.Length == 0 ? ([], null) : await _locator.FindAsync(scope, state, rows);
+        if (rows.Length == 0)
+        {
+            return ([], null);
+        }
+
+        return await _locator.FindAsync(scope, state, rows);
     }
 
     /// <summary>A running read of a plan.</summary>

@@ -14,12 +14,12 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     public async Task<long[]> NextAsync(TableInfo table, int column, int count)
     {
         var counter = new SequenceCounter(run.Core, table, column);
-        if (transaction?.NextOf(counter) is not { } next)
+        if (RestartedNextOf(counter) is not { } next)
         {
             return await TakeAsync(counter, count);
         }
 
-        transaction.SetNext(counter, next + ((decimal)count * counter.Sequence.Increment));
+        SetRestartedNext(counter, next + ((decimal)count * counter.Sequence.Increment));
         long[] values = [.. counter.ValuesFrom(next, count)];
         if (values.Length < count)
         {
@@ -44,11 +44,11 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
                     "RESTART IDENTITY for a table that is regional by row or a sequence with CACHE", run.Request.Part.Offset);
             }
 
-            transaction!.Restart(counter, counter.Sequence.Start);
+            Restart(transaction!.State, counter);
             return true;
         }
 
-        if (transaction?.NextOf(counter) is null)
+        if (RestartedNextOf(counter) is null)
         {
             // The end of a draft gives its tables new versions anyway.
             var isCached = counter.Block > 1 && run.Scope.Draft?.Has(table.Id) != true;
@@ -61,7 +61,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         else
         {
             Require(counter.CheckBounds(given));
-            transaction.SetNext(counter, counter.NextAfter(given, isCalled));
+            SetRestartedNext(counter, counter.NextAfter(given, isCalled));
         }
 
         foreach (var former in FollowForRollback(counter, counter.NextAfter(given, isCalled)))
@@ -79,14 +79,15 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     public async Task<(long Last, bool IsCalled)> ReadAsync(TableInfo table, int column)
     {
         var counter = new SequenceCounter(run.Core, table, column);
-        if (transaction?.NextOf(counter) is not null)
+        if (RestartedNextOf(counter) is not null)
         {
             throw SqlException.Unsupported("reading a sequence that its transaction has restarted");
         }
 
         run.Scope.AddTable(table);
         var (last, isCalled, error) = await counter.ReadLastAsync(run.Scope);
-        return error is null ? (last, isCalled) : throw Refused(error);
+        Require(error);
+        return (last, isCalled);
     }
 
     private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
@@ -97,6 +98,20 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         {
             throw Refused(error);
         }
+    }
+
+    // The commit sets the next value.
+    private static void Restart(OpenTransaction state, SequenceCounter counter) => state.Writes = state.Writes.With(
+        counter.Key, new(counter.Table, [], SequenceCounter.Encode(counter.Sequence.Start), state.Writes.NextOrder) { IsEntry = true });
+
+    // Null unless the transaction has restarted the sequence.
+    private decimal? RestartedNextOf(SequenceCounter counter) =>
+        transaction?.Writes.Find(counter.Key) is { Value: { } row } ? SequenceCounter.Decode(row) : null;
+
+    private void SetRestartedNext(SequenceCounter counter, decimal next)
+    {
+        var state = transaction!.State;
+        state.Writes = state.Writes.With(counter.Key, state.Writes.Find(counter.Key)! with { Value = SequenceCounter.Encode(next) });
     }
 
     // Returns the stored counters that the caller must still move.

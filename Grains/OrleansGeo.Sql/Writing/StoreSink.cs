@@ -191,8 +191,13 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         {
             var some = changes.AsMemory(first, Math.Min(stepRows, changes.Length - first));
             var keys = UpdatedKeys(some.Span);
-            var stored = keys.Length == 0 && !writes.IsDivided ? [] : await thread.OnGatewayAsync(
-                (Sink: this, writes.Table, Keys: keys), static call => call.Sink.FindToUpdateAsync(call.Table, call.Keys));
+            FoundValue?[] stored = [];
+            if (keys.Length > 0 || writes.IsDivided)
+            {
+                stored = await thread.OnGatewayAsync(
+                    (Sink: this, writes.Table, Keys: keys), static call => call.Sink.FindToUpdateAsync(call.Table, call.Keys));
+            }
+
             writes.Add(some.Span, keys, stored);
         }
 
@@ -207,11 +212,23 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     private async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
     {
         var unobstructed = Unobstructed();
-        return keys.Length == 0 ? [] : await unobstructed.FindToUpdateAsync(table, keys);
+        if (keys.Length == 0)
+        {
+            return [];
+        }
+
+        return await unobstructed.FindToUpdateAsync(table, keys);
     }
 
-    private SqlTransaction Unobstructed() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : transaction!;
+    private SqlTransaction Unobstructed()
+    {
+        StepErrors.Require(statements.Obstacle());
+        return transaction!;
+    }
 
-    private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) =>
-        thread.OnGatewayAsync(() => statements.Obstacle() is { } error ? throw new StoreFailedException(error) : work());
+    private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) => thread.OnGatewayAsync(() =>
+    {
+        StepErrors.Require(statements.Obstacle());
+        return work();
+    });
 }

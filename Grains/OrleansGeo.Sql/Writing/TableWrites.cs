@@ -75,9 +75,15 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
     }
 
     // The store would take a null in a key or in the region as a request for the default.
-    private Datum Stored(int position, SqlValue value) => value.IsNull && !described.Columns[position].IsNullable
-        ? throw new StoreFailedException(SqlErrors.NullIn(Table, position))
-        : _layout.Types[position].Store(value);
+    private Datum Stored(int position, SqlValue value)
+    {
+        if (value.IsNull && !described.Columns[position].IsNullable)
+        {
+            throw new StoreFailedException(SqlErrors.NullIn(Table, position));
+        }
+
+        return _layout.Types[position].Store(value);
+    }
 
     private void Add(RowChange.Update update, ImmutableArray<Datum> key, FoundValue before)
     {

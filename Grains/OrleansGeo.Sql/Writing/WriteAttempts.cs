@@ -122,7 +122,8 @@ internal sealed class WriteAttempts(PartRun run)
         }
 
         _mayAssume = false;
-        return await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved ? run.Scope.Fail<SqlResults>(unremoved) : null;
+        var unremoved = await run.Rows.Removal.RemoveFoundAsync(run.Scope);
+        return unremoved is null ? null : run.Scope.Fail<SqlResults>(unremoved);
     }
 
     private GeoError ConflictsUntilDeadline() =>
@@ -131,7 +132,7 @@ internal sealed class WriteAttempts(PartRun run)
     // Null if another attempt is needed.
     private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
-        var state = SqlTransaction.Begin(run.Core, run.Request.Whole.Database, _mayAssume && !RefusesNewMatches);
+        var state = NewTransactions.Begin(run.Core, run.Request.Whole.Database, _mayAssume && !RefusesNewMatches);
         state.EndsWithRequest = true;
         if (_snapshot is { } snapshot)
         {
@@ -155,9 +156,11 @@ internal sealed class WriteAttempts(PartRun run)
                 return await RepeatAfterAsync(locking.Follower);
             }
 
-            await (transaction.Deferred.Pending.IsEmpty || run.Request.Part.IsRolledBack
-                ? default(ValueTask)
-                : new(transaction.SetModeAsync(keys: null, isDeferred: false)));
+            if (!transaction.Deferred.Pending.IsEmpty && !run.Request.Part.IsRolledBack)
+            {
+                await transaction.SetModeAsync(keys: null, isDeferred: false);
+            }
+
             state.Pinned = null;
             await (locking?.EndStatementAsync(hasFailed: false) ?? default);
         }
@@ -187,8 +190,12 @@ internal sealed class WriteAttempts(PartRun run)
             return await FailAsync(transaction, error);
         }
 
-        return run.Request.Part.IsRolledBack ? transaction.Ok(results)
-            : await CommitAsync(transaction, new(results, null, []), statements.ResultBytes);
+        if (run.Request.Part.IsRolledBack)
+        {
+            return transaction.Ok(results);
+        }
+
+        return await CommitAsync(transaction, new(results, null, []), statements.ResultBytes);
     }
 
     // An attempt that has not changed its row has no commit that would check the version which it has followed.
@@ -207,7 +214,12 @@ internal sealed class WriteAttempts(PartRun run)
             return null;
         }
 
-        return _name.IsSome ? await RecordAsync(deadlock) : run.Scope.Fail<SqlResults>(deadlock);
+        if (_name.IsSome)
+        {
+            return await RecordAsync(deadlock);
+        }
+
+        return run.Scope.Fail<SqlResults>(deadlock);
     }
 
     private async Task<GeoResult<SqlResults>?> FailAsync(SqlTransaction failed, GeoError error)

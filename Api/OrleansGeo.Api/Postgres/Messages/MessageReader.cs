@@ -150,10 +150,18 @@ internal sealed class MessageReader(PipeReader input)
             bytesMax,
             FrontendParser.BytesMaxOf(type)
                 ?? throw new ConnectionEndedException(PostgresError.ProtocolViolation, $"invalid frontend message type {type}"));
-        return length < LengthBytes ? throw new ConnectionEndedException(PostgresError.ProtocolViolation, "invalid message length")
-            : length - LengthBytes > bytesMax ? throw new ConnectionEndedException(
-                PostgresError.LimitExceeded, $"a message of type '{(char)type}' has {length - LengthBytes} bytes; the limit is {bytesMax}")
-            : length - LengthBytes;
+        if (length < LengthBytes)
+        {
+            throw new ConnectionEndedException(PostgresError.ProtocolViolation, "invalid message length");
+        }
+
+        if (length - LengthBytes > bytesMax)
+        {
+            throw new ConnectionEndedException(
+                PostgresError.LimitExceeded, $"a message of type '{(char)type}' has {length - LengthBytes} bytes; the limit is {bytesMax}");
+        }
+
+        return length - LengthBytes;
     }
 
     private ReadOnlySequence<byte> Take(int skipped, int length)

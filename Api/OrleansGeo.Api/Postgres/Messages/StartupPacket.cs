@@ -32,7 +32,12 @@ internal abstract record StartupPacket
                 PostgresError.FeatureNotSupported,
                 $"unsupported frontend protocol {version >>> 16}.{version & 0xffff}: server supports 3.0"),
         };
-        return body.Finish() is { } error ? throw new ConnectionEndedException(error) : packet;
+        if (body.Finish() is { } error)
+        {
+            throw new ConnectionEndedException(error);
+        }
+
+        return packet;
     }
 
     private static Startup ReadStartup(ref MessageBody body, int version)

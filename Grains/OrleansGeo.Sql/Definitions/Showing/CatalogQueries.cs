@@ -71,8 +71,12 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
 
     private async Task<SqlResult> ShowClusterAsync(ShowSubject subject)
     {
-        DatabaseSpec[] databases = subject == ShowSubject.ClusterRegions ? []
-            : [.. (await _calls.ReadAsync(new ListDatabases())).Items.Select(static one => one.Spec)];
+        DatabaseSpec[] databases = [];
+        if (subject != ShowSubject.ClusterRegions)
+        {
+            databases = [.. (await _calls.ReadAsync(new ListDatabases())).Items.Select(static one => one.Spec)];
+        }
+
         if (subject == ShowSubject.Databases)
         {
             return Result(
@@ -122,7 +126,11 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
 
     private async Task<SystemView> CurrentViewAsync(string database)
     {
-        StepErrors.Require(request.Scope.Draft is null ? await core.RefreshSystemAsync(request.Scope) : null);
+        if (request.Scope.Draft is null)
+        {
+            StepErrors.Require(await core.RefreshSystemAsync(request.Scope));
+        }
+
         StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, database));
         return request.Scope.View;
     }
@@ -163,9 +171,12 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
         }
 
         var done = new SqlResult([], []) { Warnings = [AccessStatement.Warning] };
-        return statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true, Types.IsEmpty: true, Routines.IsEmpty: true, Collation: null }
-            ? done
-            : await CheckAsync(catalog => ObjectChecks.Check(catalog, statement), done);
+        if (statement is { Relations.IsEmpty: true, Schemas.IsEmpty: true, Types.IsEmpty: true, Routines.IsEmpty: true, Collation: null })
+        {
+            return done;
+        }
+
+        return await CheckAsync(catalog => ObjectChecks.Check(catalog, statement), done);
     }
 
     // The check returns a notice if IF EXISTS excuses a missing object.

@@ -8,8 +8,15 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal static class ObjectChecks
 {
-    public static string? Check(DefinitionCatalog catalog, Identifier schema) =>
-        !SearchPath.IsBuiltIn(schema.Text) && catalog.CheckQualifier(schema) is { } missing ? throw missing : null;
+    public static string? Check(DefinitionCatalog catalog, Identifier schema)
+    {
+        if (!SearchPath.IsBuiltIn(schema.Text) && catalog.CheckQualifier(schema) is { } missing)
+        {
+            throw missing;
+        }
+
+        return null;
+    }
 
     public static string? Check(DefinitionCatalog catalog, MaintenanceStatement statement)
     {
@@ -47,7 +54,12 @@ internal static class ObjectChecks
         {
             if (KindOf(catalog, name) is not { } kind)
             {
-                return statement.IfExists ? $"{catalog.Missing(name).Message}, skipping" : throw catalog.Missing(name);
+                if (!statement.IfExists)
+                {
+                    throw catalog.Missing(name);
+                }
+
+                return $"{catalog.Missing(name).Message}, skipping";
             }
 
             if ((statement.Kind, kind) is (AccessKind.Sequence, not RelationKind.Sequence) or (AccessKind.Index, not RelationKind.Index)

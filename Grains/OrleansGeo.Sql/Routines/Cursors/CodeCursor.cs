@@ -62,8 +62,12 @@ internal sealed class CodeCursor : ICodeCursor
         Shape = query.Shape ?? throw CodeRows.NoColumns();
         Work.End(plan!, hasFailed: failure is not null);
         _failure = failure is null ? null : ExceptionDispatchInfo.Capture(failure);
-        _position = scrolls == true && plan!.LocksRows ? throw SqlException.Unsupported("a lock of rows in a cursor with SCROLL")
-            : new(Rows.Count, scrolls ?? !plan!.LocksRows);
+        if (scrolls == true && plan!.LocksRows)
+        {
+            throw SqlException.Unsupported("a lock of rows in a cursor with SCROLL");
+        }
+
+        _position = new(Rows.Count, scrolls ?? !plan!.LocksRows);
     }
 
     public (long Count, SqlValue[]? Row) Move(SessionStatement.Fetch fetch)
