@@ -24,7 +24,7 @@ internal sealed class SqlServices
         (Scripts, Samples) = (new(Planning), new(core));
         Preparer = new(core, Planning, Scripts, Samples, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
-        (Records, Blocks, TableLocks) = (new(core, rows), new(this), new(core, rows.Catalog));
+        (Records, Blocks, TableLocks) = (new(core, rows), new(this), new(core));
         _pids = new(core);
         (Connections, Truncations) = (new(core, _pids), new(core, log));
         (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));

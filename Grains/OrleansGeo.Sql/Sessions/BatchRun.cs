@@ -9,9 +9,6 @@ namespace OrleansGeo.Sql;
 /// <summary>Executes one batch of a connection on the called node, by performing the actions of its <see cref="BatchMachine"/>.</summary>
 internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBatch request)
 {
-    /// <summary>Test builds only: a node that has just joined runs a batch in the first cluster version.</summary>
-    public const string BugTrustsOldVersion = "sql.batch-trusts-old-version";
-
     private static readonly StatementFingerprint s_commit = StatementFingerprint.Of("COMMIT");
     private static readonly SqlResult s_committed = new([], []);
 
@@ -20,19 +17,10 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
 
-    // A node that has just joined has no catalog yet, and so the first cluster version.
-    private bool MayHaveOldVersion => sql.Core.View.Version < ClusterVersions.Newest
-        && !sql.Core.View.Databases.ContainsKey(request.Database) && !PlantedBug.Is(BugTrustsOldVersion);
-
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
     {
         scope.OmitsToken = !request.Batch.NeedsToken;
-        if (MayHaveOldVersion && await sql.Core.RefreshOldVersionAsync(scope, ClusterVersions.Newest) is { } unknown)
-        {
-            return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(unknown));
-        }
-
         if (request.Batch.IsStart && await RefusalOfStartAsync() is { } refusal)
         {
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));

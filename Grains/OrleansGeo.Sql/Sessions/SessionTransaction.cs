@@ -80,12 +80,6 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return new([], unfinished);
         }
 
-        if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
-            && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
-        {
-            return new([], lost);
-        }
-
         if (commits && queries.Length == 0 && TryDiscardLater())
         {
             state.NoteQueries(hasQueried: false, scope.RoundTrips);

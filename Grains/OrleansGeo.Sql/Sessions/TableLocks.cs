@@ -7,15 +7,12 @@ namespace OrleansGeo.Sql;
 /// The part of LOCK TABLE that lets one migration run at a time before <see cref="ClusterVersion.Fourth"/>. An older node commits a block
 /// before some changes of the schema. So this is a record in the system range, which excludes only other LOCK TABLE statements.
 /// <para>
-/// A waiter takes the lock if the node of its holder has restarted, or stays silent. That node may only be cut off, so a holder confirms
-/// its locks before each commit and each change of the schema.
+/// A waiter takes the lock if the node of its holder has restarted, or stays silent. That node may only be cut off. But the waiter has
+/// locked the table first, which has ended the transaction of the holder.
 /// </para>
 /// </summary>
-internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
+internal sealed class TableLocks(GatewayServices core)
 {
-    /// <summary>Test builds only: a holder does not notice that its lock was taken.</summary>
-    public const string BugTrustsTableLock = "sql.trusts-table-lock";
-
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(10);
     private static readonly RequestOptions s_release = new(TimeSpan.FromSeconds(5));
@@ -86,16 +83,6 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
             other = isFree ? other : (tables[position], holder.Owner);
             return isFree;
         }
-    }
-
-    /// <summary>Returns null if a block still has all its locks.</summary>
-    public async Task<GeoError?> ConfirmAsync(RequestState scope, SqlTableLocks locks)
-    {
-        var (found, error) = await catalog.ReadAsync(scope, [.. locks.Held.Select(SystemKeys.TableLock)]);
-        return error
-            ?? (PlantedBug.Is(BugTrustsTableLock) || found!.Values.All(one => TableLock.Decode(one.Value).Owner.SequenceEqual(locks.Owner))
-            ? null
-            : BlockErrors.Lost("another connection has taken its lock of a table while this node was cut off"));
     }
 
     /// <summary>Releases the locks of a block. If that fails, the node continues to try after this has returned.</summary>

@@ -129,7 +129,6 @@ public sealed class LookupTests
     }
 
     [Fact]
-    [ShowsPlantedBug(LookupRun.BugIgnoresSettings, "Values differ")]
     public void A_lookup_follows_the_settings_of_its_connection()
     {
         Run("CREATE SCHEMA other; CREATE TABLE other.t (id int PRIMARY KEY, u text, at date); INSERT INTO other.t VALUES (1, 'o', NULL)");

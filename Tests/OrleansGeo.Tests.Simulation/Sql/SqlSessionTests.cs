@@ -151,7 +151,6 @@ public sealed class SqlSessionTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(TableLocks.BugTrustsTableLock, "a block has committed after its lock was taken")]
     public void Beside_older_nodes_a_lock_of_a_table_is_a_record_that_does_not_outlast_its_node()
     {
         OlderBuild.Keep(_host);
