@@ -160,18 +160,18 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
         if (isLong)
         {
-            scope.AllowProlonging(options.Timeout);
+            scope.Deadline.AllowProlonging(options.Timeout);
         }
 
         using var listed = _core.Requests.Add(scope, request);
         GeoResult<T> result;
-        scope.Whole.ChargeAnswersOf(request, _core.Memory);
+        scope.Whole.Answers.BeginChargingFor(request, _core.Memory);
         try
         {
             do
             {
                 result = await execute(scope, request);
-                if (scope.RowsToRemove is not null)
+                if (scope.Whole.RowsToRemove is not null)
                 {
                     result = await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
                 }
@@ -180,7 +180,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
         finally
         {
-            scope.Whole.ReleaseAnswers();
+            scope.Whole.Answers.Release();
         }
 
         // A read that finds no row has cost the same.
@@ -190,18 +190,19 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         }
 
         // The whole request needs the error of a part as it is, to know whether that part has changed anything.
-        return Answered(operation, scope, scope.IsCancelled && !options.Origin.IsSome ? SessionErrors.OfCancelled(result) : result);
+        return Answered(operation, scope, scope.Whole.IsCancelled && !options.Origin.IsSome ? SessionErrors.OfCancelled(result) : result);
     }
 
     private GeoResult<T> Answered<T>(string operation, RequestState scope, GeoResult<T> result)
         where T : class
     {
-        scope.EndTurns();
+        scope.Whole.EndTurns();
         var outcome = NodeMetrics.OutcomeOf(result.Error);
         _host.Metrics?.Answered(operation, outcome, result.Meta);
         if (Log is { } log && result.Meta.ElapsedMs >= log.SlowMs)
         {
-            var slow = SqlServices.WithApplication(scope.Describe(operation, outcome, result.Meta), result.Value);
+            var entry = scope.Whole.Statistics.Describe(operation, outcome, result.Meta, scope.Options, scope.Whole.Host.System);
+            var slow = SqlServices.WithApplication(entry, result.Value);
             log.Slow(slow);
             _cluster.SlowRequests.Add(slow);
         }

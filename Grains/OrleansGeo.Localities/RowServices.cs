@@ -71,7 +71,8 @@ internal sealed class RowServices
         handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));
         handlers.Add("import-rows", (RequestState scope, ImportRows request) => RefuseBatch(request.Writes) is { } error
             ? Task.FromResult(scope.Fail<ImportedRows>(error))
-            : new RowImport(core, Catalog, groups, writes, request, scope.IdempotencyKey ?? Convert.ToHexString([.. core.RandomId()]))
+            : new RowImport(
+                core, Catalog, groups, writes, request, scope.Options.IdempotencyKey ?? Convert.ToHexString([.. core.RandomId()]))
                 .RunAsync(scope));
         handlers.Add("transact", (RequestState scope, Transact request) => transactions.RunAsync(scope, request));
         handlers.Add("begin-transaction", (RequestState scope, BeginTransaction request) =>

@@ -44,7 +44,7 @@ internal sealed class SqlRequests(SqlServices sql)
                 return scope.Fail<SqlResults>(refusal);
             }
 
-            var running = scope.IdempotencyKey is { } key && parts.Any(static part => part.MayChange || part.NeedsDraft)
+            var running = scope.Options.IdempotencyKey is { } key && parts.Any(static part => part.MayChange || part.NeedsDraft)
                 ? RunOnceAsync(scope, request, parts, key)
                 : RunPartsAsync(scope, request, parts, static _ => RequestName.None);
             return ParserNotices.AddTo(await running, parts);
@@ -112,7 +112,7 @@ internal sealed class SqlRequests(SqlServices sql)
             if (!done.IsOk && !TransactionRefusals.IsCommitted(done.Error))
             {
                 // After a change, a passed deadline would become an unknown outcome, and clients would repeat the request.
-                var error = scope.IsCancelled ? SessionErrors.OfCancelled(done.Error) : done.Error;
+                var error = scope.Whole.IsCancelled ? SessionErrors.OfCancelled(done.Error) : done.Error;
                 error = parts.Length > 1 ? SqlErrors.AmongParts(error, part) : error;
                 return done with { Error = SqlErrors.After(completed, SqlErrors.InText(error, request.Sql.Text, part.Offset)) };
             }
@@ -129,9 +129,9 @@ internal sealed class SqlRequests(SqlServices sql)
 
             // The next part is a request of its own.
             scope.HasOpenWrite = false;
-            scope.ForgetTables();
+            scope.Schema.ForgetTables();
             scope.RestartAge();
-            scope.Prolong();
+            scope.Deadline.Prolong();
         }
 
         // Clients order their session tokens by the timestamp of the answer, and a change of the schema has none.

@@ -62,8 +62,8 @@ internal sealed class AdvisoryRecords(GatewayServices core)
         }
 
         var answer = call.Outcome as RangeOutcome.AdvisoryAnswer ?? await AnswerAsync(operation);
-        scope.AddHops(call.Path);
-        scope.AddHops(answer.Path);
+        scope.Cost.AddHops(call.Path);
+        scope.Cost.AddHops(answer.Path);
         return answer;
     }
 
@@ -170,7 +170,7 @@ internal sealed class AdvisoryRecords(GatewayServices core)
                 var after = change(before);
                 if (after.Entries.SequenceEqual(before.Entries))
                 {
-                    return new(after, null, scope.Path);
+                    return new(after, null, scope.Cost.Path);
                 }
 
                 var unchanged = KeyCheck.AsFound(key, found.Version).Precondition;
@@ -179,13 +179,13 @@ internal sealed class AdvisoryRecords(GatewayServices core)
                     : new(WriteKind.Put, key, after.Encode(), unchanged));
                 if (end.Outcome is RangeOutcome.Written)
                 {
-                    return new(after, null, scope.Path);
+                    return new(after, null, scope.Cost.Path);
                 }
             }
 
             if (end.Outcome is not RangeOutcome.Refused)
             {
-                return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome), scope.Path);
+                return new(null, end.Error ?? CatalogReader.Unexpected(end.Outcome), scope.Cost.Path);
             }
 
             await core.BackOffAsync(scope, round);

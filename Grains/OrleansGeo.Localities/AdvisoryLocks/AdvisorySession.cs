@@ -297,7 +297,7 @@ internal sealed class AdvisorySession(GatewayServices core, SqlSessionLink link,
             core.Advisory.RemoveEntry(name.Owner);
         }
 
-        return answer with { Path = scope.Path };
+        return answer with { Path = scope.Cost.Path };
     }
 
     private Task RemoveAsync(List<AdvisoryHold> holds)

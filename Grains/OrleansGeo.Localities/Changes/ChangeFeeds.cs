@@ -181,7 +181,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     {
         foreach (var table in feed.TablesInUse(core.View).Concat(feed.DroppedAfter(core.Host, cursor).Select(static one => one.Table)))
         {
-            scope.SetSubject(table);
+            scope.Whole.SetSubject(table);
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
                 GeoErrorKind.Invalid, "bad-page", "the table or the consistency has changed since the count began; count again", "page"));
         }
 
-        scope.ReliesOnSchema |= scan.Index is not null || !page.Partitions.IsEmpty;
+        scope.Schema.IsReliedOn |= scan.Index is not null || !page.Partitions.IsEmpty;
         ScanStart start;
         if (pinned is { } at)
         {

@@ -42,7 +42,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     public Task<(ImmutableArray<RowWrite> Writes, GeoError? Error)> CompleteBatchAsync(
         RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes) =>
         CompleteAsync(
-            scope, table, writes, scope.IdempotencyKey is { } key ? RequestIds.FromKey(table.Database, key, BatchPosition) : null);
+            scope, table, writes, scope.Options.IdempotencyKey is { } key ? RequestIds.FromKey(table.Database, key, BatchPosition) : null);
 
     /// <summary>Completes the writes of a step of an open transaction. The step itself reports a table that does not exist.</summary>
     public async ValueTask<(ImmutableArray<TransactionWrite> Writes, GeoError? Error)> CompleteStepAsync(
@@ -150,14 +150,14 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         var error = taken.Select(static one => one.Error).FirstOrDefault(static error => error is not null);
         var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
             .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
-        var own = new DefaultsNote(Clock.Read(), scope.Region ?? core.Host.Self.Region, numbers);
+        var own = new DefaultsNote(Clock.Read(), scope.Options.Region ?? core.Host.Self.Region, numbers);
         if (name is null || error is { Kind: not (GeoErrorKind.Unprocessable or GeoErrorKind.StorageFull) })
         {
             return (error is null ? own : null, error);
         }
 
         // An earlier attempt may have taken the last values of a sequence, or its values before the disks were full.
-        var anchor = DefaultsNote.AnchorOf(table, columns.Select(static column => column.Key), scope.Region, name.Id);
+        var anchor = DefaultsNote.AnchorOf(table, columns.Select(static column => column.Key), scope.Options.Region, name.Id);
         var (first, unknown) = await FindInPredecessorsAsync(scope, table, columns, name);
         (first, unknown) = first is not null || unknown is not null ? (first, unknown)
             : await (error is null ? own.RecordAsync(core, scope, anchor, name) : DefaultsNote.FindAsync(core, scope, anchor, name));
@@ -196,7 +196,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         foreach (var then in TableSuccession.WithOutcomes(table))
         {
             var positions = columns.Select(column => then.ColumnIds.IndexOf(table.ColumnIds[column.Key])).Where(static at => at >= 0);
-            var anchor = DefaultsNote.AnchorOf(then, positions, scope.Region, name.Id);
+            var anchor = DefaultsNote.AnchorOf(then, positions, scope.Options.Region, name.Id);
             var found = await FormerOutcomes.AskAsync(core, scope, then, part => DefaultsNote.FindAsync(core, part, anchor, name));
             if (found is not (null, null))
             {

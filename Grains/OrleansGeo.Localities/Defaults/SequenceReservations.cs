@@ -93,7 +93,7 @@ internal sealed class SequenceReservations(GatewayServices core)
         var timeout = scope.Remaining / 2 < s_returnTimeout ? scope.Remaining / 2 : s_returnTimeout;
         var request = new RangeOperation.ReturnSequenceValues(counter, stored.Version);
         var call = await core.Host.CallAsync(stored.Holder, SystemKeys.RangeId, request, timeout, scope.Cancellation);
-        scope.AddHops(call.Path);
+        scope.Cost.AddHops(call.Path);
         return call.Outcome is RangeOutcome.SequenceValues { Values: [var first] } ? first : stored.Next;
     }
 

@@ -70,7 +70,7 @@ internal sealed class Sequences(GatewayServices core)
         var (values, _) = counter is { Block: 1 } && counter.Key == key
             ? await WaitAsync(SupplyOf(counter), new(scope, counter, count) { MustStayHere = true })
             : default;
-        return new RangeOutcome.SequenceValues([.. values ?? []], scope.Path);
+        return new RangeOutcome.SequenceValues([.. values ?? []], scope.Cost.Path);
     }
 
     /// <summary>Sets a sequence as setval does. Other nodes keep their cached values until the table changes.</summary>
@@ -102,7 +102,7 @@ internal sealed class Sequences(GatewayServices core)
         {
             var time = TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(scope.Remaining.TotalMilliseconds)));
             var (values, error, path) = await caller.Answer.Task.WaitAsync(time, core.Host.Time, scope.Cancellation);
-            scope.AddHops(path);
+            scope.Cost.AddHops(path);
             return (values, error);
         }
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
@@ -161,8 +161,8 @@ internal sealed class Sequences(GatewayServices core)
             foreach (var caller in callers)
             {
                 caller.Answer.SetResult(supply.Values.Count >= caller.Count
-                    ? (supply.Take(caller.Count), null, scope.Path)
-                    : (null, error ?? counter.Exhausted(), scope.Path));
+                    ? (supply.Take(caller.Count), null, scope.Cost.Path)
+                    : (null, error ?? counter.Exhausted(), scope.Cost.Path));
             }
 
             // The last values of a sequence were too few for their caller. They must not outlast a setval through another node.
@@ -234,11 +234,11 @@ internal sealed class Sequences(GatewayServices core)
         {
             var timeout = scope.Remaining / 2 < s_peerTimeout ? scope.Remaining / 2 : s_peerTimeout;
             var call = await core.Host.CallAsync(node, SystemKeys.RangeId, request, timeout, CancellationToken.None);
-            scope.AddHops(call.Path);
+            scope.Cost.AddHops(call.Path);
             if (call.Outcome is RangeOutcome.SequenceValues answer && answer.Values.Length == count)
             {
                 core.Router.NoteLeaseholder(range.Id, node);
-                scope.AddHops(answer.Path);
+                scope.Cost.AddHops(answer.Path);
                 Array.ForEach([.. answer.Values], supply.Values.Enqueue);
                 return true;
             }

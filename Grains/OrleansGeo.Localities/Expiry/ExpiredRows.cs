@@ -32,10 +32,10 @@ internal static class ExpiredRows
         }
 
         // A removal commits by itself, so it must not use the indexes of a draft.
-        if (strong is not null && table.Spec.Locality is TableLocality.Global && strong.Draft?.Has(table.Id) != true
+        if (strong is not null && table.Spec.Locality is TableLocality.Global && strong.Schema.Draft?.Has(table.Id) != true
             && !PlantedBug.Is(BugLeavesGlobal))
         {
-            (strong.RowsToRemove ??= []).Add((table, row.Key));
+            (strong.Whole.RowsToRemove ??= []).Add((table, row.Key));
         }
 
         return new(row.Key, HlcTimestamp.Zero, null);
@@ -57,7 +57,7 @@ internal static class ExpiredRows
     public static HlcTimestamp FindMissedExpiry(RequestState scope, RangeOutcome.TransactionalRows read, HlcTimestamp upTo)
     {
         var missed = HlcTimestamp.Zero;
-        if (scope.Tables is not { HasExpiry: true } tables || read.Clock == HlcTimestamp.Max || PlantedBug.Is(BugReadsBehind))
+        if (scope.Schema.Tables is not { HasExpiry: true } tables || read.Clock == HlcTimestamp.Max || PlantedBug.Is(BugReadsBehind))
         {
             return missed;
         }

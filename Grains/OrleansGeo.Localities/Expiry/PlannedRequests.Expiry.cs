@@ -32,7 +32,7 @@ internal sealed partial class PlannedRequests
     private async Task<(bool HasExpired, GeoError? Error)> RemoveExpiredAsync(
         RequestState scope, Dictionary<Key, FoundValue> found, HlcTimestamp at)
     {
-        var tables = scope.Tables!;
+        var tables = scope.Schema.Tables!;
         (TableInfo, Key)[] expired =
         [
             .. found.Values.Where(row => ExpiredRows.ExpiresAt(tables, row) <= at).OrderBy(static row => row.Key)
@@ -53,7 +53,7 @@ internal sealed partial class PlannedRequests
     {
         var later = HlcTimestamp.Later(core.Host.Clock, at.Next);
         var (now, readAt, unread) = await transactionReads.ReadAsync(scope, [.. found.Keys.Union(OwnersIn(found)).Order()], later, false);
-        if (now is null || scope.Tables is not { HasExpiry: true })
+        if (now is null || scope.Schema.Tables is not { HasExpiry: true })
         {
             return (now, unread);
         }
@@ -61,7 +61,8 @@ internal sealed partial class PlannedRequests
         var (hasExpired, error) = await RemoveExpiredAsync(scope, now, readAt);
         return (hasExpired || !OwnersIn(now).All(now.ContainsKey) ? null : now, error);
 
-        IEnumerable<Key> OwnersIn(Dictionary<Key, FoundValue> read) =>
-            scope.Tables is { HasExpiry: true } tables ? ExpiredRows.OwnersOf(tables, read.Values).Select(static owner => owner.Row) : [];
+        IEnumerable<Key> OwnersIn(Dictionary<Key, FoundValue> read) => scope.Schema.Tables is { HasExpiry: true } tables
+            ? ExpiredRows.OwnersOf(tables, read.Values).Select(static owner => owner.Row)
+            : [];
     }
 }

@@ -16,7 +16,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     private static readonly TransactionLimits s_severalParents = TransactionLimits.OfStatements with { RowsMax = 4_000 };
 
     /// <summary>True when a request has so many rows to remove before its answer that it should read no further.</summary>
-    public static bool IsBatchFull(RequestState scope) => scope.RowsToRemove is { Count: >= BatchRows };
+    public static bool IsBatchFull(RequestState scope) => scope.Whole.RowsToRemove is { Count: >= BatchRows };
 
     /// <summary>Removes those of some rows that are expired. The error is null when none of them is left.</summary>
     public Task<(int Removed, GeoError? Error)> RemoveExpiredAsync(RequestState scope, TableInfo table, IEnumerable<Key> places) =>
@@ -36,10 +36,10 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         return null;
     }
 
-    /// <summary>Removes the <see cref="RequestState.RowsToRemove"/> of a request, if it has any. Returns null, or an error.</summary>
+    /// <summary>Removes the <see cref="WholeRequest.RowsToRemove"/> of a request, if it has any. Returns null, or an error.</summary>
     public async ValueTask<GeoError?> RemoveFoundAsync(RequestState scope)
     {
-        (var rows, scope.RowsToRemove) = (scope.RowsToRemove, null);
+        (var rows, scope.Whole.RowsToRemove) = (scope.Whole.RowsToRemove, null);
         if (rows is null)
         {
             return null;
@@ -52,13 +52,13 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         return error;
     }
 
-    /// <summary>Returns the result of a request after its <see cref="RequestState.RowsToRemove"/> are removed.</summary>
+    /// <summary>Returns the result of a request after its <see cref="WholeRequest.RowsToRemove"/> are removed.</summary>
     public async Task<GeoResult<T>> RemoveBeforeAnswerAsync<T>(RequestState scope, GeoResult<T> result)
         where T : class
     {
         if (result.Error is { Kind: >= GeoErrorKind.Overloaded })
         {
-            scope.RowsToRemove = null;
+            scope.Whole.RowsToRemove = null;
             return result;
         }
 
@@ -87,7 +87,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             var batch = all[first..Math.Min(all.Length, first + (rowsMax * placesPerRow))];
             var part = scope.ForkWrite();
             var shorter = part.ShorterRead = rowsMax > 1 ? new() : null;
-            part.ReliesOnSchema = true;
+            part.Schema.IsReliedOn = true;
             part.AddTable(table);
             var (count, error) = await part.FinishAsync(RemoveBatchAsync(part, table, [.. batch.Order()], isWanted, confirm));
             scope.Join([part]);
@@ -117,7 +117,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         var removed = 0;
         for (var round = 0; !scope.IsOver; round++)
         {
-            var (found, at, unread) = await reads.ReadAsync(scope, places, HlcTimestamp.Later(core.Host.Clock, scope.Session), false);
+            var (found, at, unread) = await reads.ReadAsync(scope, places, HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session), false);
             scope.ShorterRead = null;
             if (found is null)
             {

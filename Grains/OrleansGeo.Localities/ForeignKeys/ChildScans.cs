@@ -171,7 +171,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     {
         var reader = !PlantedBug.Is(BugForgetsSpan) ? transaction
             : new(transaction.Handle, transaction.Database, new()) { Limits = transaction.Limits, Writes = transaction.Writes };
-        var statement = KeepsOnlyResult(transaction) ? transaction.Statement : null;
+        var statement = KeepsOnlyResult(transaction) ? transaction.Reads.Statement : null;
         statement?.Purpose = ReadPurpose.Query;
         var (left, error) = await scans.ScanAsync(scope, reader, pages);
         statement?.Purpose = ReadPurpose.Write;
@@ -181,7 +181,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             : null));
     }
 
-    private static bool KeepsOnlyResult(OpenTransaction transaction) => transaction.Statement is { ForgetsQueries: true };
+    private static bool KeepsOnlyResult(OpenTransaction transaction) => transaction.Reads.Statement is { ForgetsQueries: true };
 
     // The spans are those of all regions. A row can become a child without a change of an index that lacks one of the columns.
     private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)

@@ -77,7 +77,7 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
     /// <summary>Lets the ranges of both tables refuse a request if one of the records is too old.</summary>
     public void AddTo(RequestState scope)
     {
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         scope.AddTable(child);
         scope.AddTable(parent.Table);
     }

@@ -109,7 +109,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
             return null;
         }
 
-        var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
+        var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Whole.Session);
         var (found, error) = await ShareAndReadAsync(scope, transaction, keys, at);
         if (error is not null)
         {
@@ -182,7 +182,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
 
         var name = (parent.Key.Parent.Table.Spec.Name, parent.Values.ToImmutableArray());
         Key[] places = [.. StoredPlacesOf(transaction, parent)];
-        var unread = Array.FindAll(places, place => !transaction.Rows.ContainsKey(place));
+        var unread = Array.FindAll(places, place => !transaction.Reads.Rows.ContainsKey(place));
         var (found, error) = await _reads.ReadAsync(scope, transaction, places.ToDictionary(static place => place, _ => name));
         if (found is null)
         {
@@ -195,7 +195,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         }
 
         transaction.Parents.Add(seen.Key, seen.Version, seen.Version);
-        if (transaction.Statement is { ForgetsQueries: true } statement)
+        if (transaction.Reads.Statement is { ForgetsQueries: true } statement)
         {
             Array.ForEach(unread, statement.NoteUnused);
         }

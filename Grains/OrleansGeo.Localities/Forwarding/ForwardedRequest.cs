@@ -33,20 +33,20 @@ internal sealed class ForwardedRequest(
         }
 
         var answer = await request.AnswerAsync(this);
-        _scope!.EndTurns();
+        _scope!.Whole.EndTurns();
         return new RangeOutcome.Executed(
-            [.. answer], _scope.Seen, _scope.ServedBy, _scope.Leaseholder, core.LeaseholderHint(home), _scope.Path);
+            [.. answer], _scope.Seen, _scope.Cost.ServedBy, _scope.Cost.Leaseholder, core.LeaseholderHint(home), _scope.Cost.Path);
     }
 
     async Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
     {
         _scope = new(core.Host, options, forward.Session, cancellation) { Span = span, ForwardedAs = forward.Name };
         using var listed = core.Requests.Add(_scope, request);
-        _scope.Whole.ChargeAnswersOf(request, core.Memory);
+        _scope.Whole.Answers.BeginChargingFor(request, core.Memory);
         try
         {
             var result = await handlers.Of(request).ExecuteAsync(_scope, request);
-            if (_scope.RowsToRemove is not null)
+            if (_scope.Whole.RowsToRemove is not null)
             {
                 return await removal.RemoveBeforeAnswerAsync(_scope, result);
             }
@@ -55,7 +55,7 @@ internal sealed class ForwardedRequest(
         }
         finally
         {
-            _scope.Whole.ReleaseAnswers();
+            _scope.Whole.Answers.Release();
         }
     }
 

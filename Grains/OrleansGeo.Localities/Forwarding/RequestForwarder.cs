@@ -66,10 +66,10 @@ internal sealed class RequestForwarder(GatewayServices core)
             return await executeHere(false);
         }
 
-        scope.SetSubject(tables[0].Value);
+        scope.Whole.SetSubject(tables[0].Value);
         var bytes = StoreWire.EncodeRequest(
-            request, new(timeout) { Region = scope.Region, Origin = scope.Origin, SignedIn = scope.Options.SignedIn });
-        var call = scope.ForwardAsync(home.Node, home.Range, new([.. bytes], name, versions, scope.Session));
+            request, new(timeout) { Region = scope.Options.Region, Origin = scope.Whole.Origin, SignedIn = scope.Options.SignedIn });
+        var call = scope.ForwardAsync(home.Node, home.Range, new([.. bytes], name, versions, scope.Whole.Session));
         var remainingMs = scope.Remaining.TotalMilliseconds;
         var wait = TimeSpan.FromMilliseconds(
             Math.Max(Math.Clamp(remainingMs / 2, WaitMsMin, WaitMsMax), mayBeLarge ? remainingMs - WaitMsMax : 0));
@@ -121,7 +121,7 @@ internal sealed class RequestForwarder(GatewayServices core)
     private ForwardEnd<T> Read<T>(RequestState scope, RequestHome home, StoreRequest<T> request, CallResult call)
         where T : class
     {
-        scope.AddHops(call.Path);
+        scope.Cost.AddHops(call.Path);
         if (call.Outcome is not RangeOutcome.Executed executed)
         {
             core.Router.Forget(home.Range, home.Node);
@@ -135,9 +135,9 @@ internal sealed class RequestForwarder(GatewayServices core)
         }
 
         scope.AddTimestamp(executed.Seen);
-        scope.SetServer(executed.ServedBy, executed.Leaseholder);
+        scope.Cost.SetServer(executed.ServedBy, executed.Leaseholder);
         var result = StoreWire.ReadAnswer([.. executed.Answer], request.Operation.ReadResult);
-        scope.AddCost(result.Meta, executed.Path);
+        scope.Cost.AddAnswer(result.Meta, core.View, executed.Path);
         var meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
         return new(result with { Meta = meta }, result.Error?.Kind == GeoErrorKind.OutcomeUnknown);
     }

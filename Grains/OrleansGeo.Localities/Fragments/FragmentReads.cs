@@ -75,7 +75,7 @@ internal sealed class FragmentReads(GatewayServices core, FixedTimestampReads fi
         for (var i = 0; i < answers.Length; i++)
         {
             calls.Calls[i].Part.Accept(calls.Calls[i].Operation, answers[i]);
-            scope.AddRowsRead(calls.Scope.IsAhead ? answers[i] : null);
+            scope.Whole.Answers.AddRowsRead(calls.Scope.IsAhead ? answers[i] : null);
         }
 
         // A node that runs too many scans answers a costly one without beginning it.

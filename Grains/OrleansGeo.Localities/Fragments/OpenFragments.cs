@@ -43,7 +43,7 @@ internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenT
             return tooMany;
         }
 
-        var skippedMax = (int)Math.Clamp((RowsMax - transaction.ScannedRows) / calls.Length, 0, int.MaxValue - 1) + 1;
+        var skippedMax = (int)Math.Clamp((RowsMax - transaction.Reads.ScannedRows) / calls.Length, 0, int.MaxValue - 1) + 1;
         var ends = await scope.InParallelAsync(calls, (fork, call) => _calls.AskAsync(fork, call.OperationOf(at, skippedMax)));
         if (Array.Find(ends, static end => end.Error is not null).Error is { } failed)
         {
@@ -56,14 +56,14 @@ internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenT
             return conflict;
         }
 
-        var spansBefore = transaction.Scans;
+        var spansBefore = transaction.Reads.Scans;
         foreach (var (call, answer) in calls.Zip(answers))
         {
             Take(call, answer);
         }
 
         // A node that runs too many scans answers a costly one without beginning it.
-        if (transaction.Scans == spansBefore)
+        if (transaction.Reads.Scans == spansBefore)
         {
             await core.BackOffAsync(scope, round: 1);
         }
@@ -82,7 +82,7 @@ internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenT
 
     private void Take(OpenFragmentCall call, RangeOutcome.TransactionalRows answer)
     {
-        transaction.NoteRead(PlantedBug.Is(BugForgetsRange) ? default : answer.Held, answer.Clock);
+        transaction.FirstReads.Add(PlantedBug.Is(BugForgetsRange) ? default : answer.Held, answer.Clock);
         if (answer.ReadAt < transaction.ReadAt && !PlantedBug.Is(BugKeepsEarlyAnswer))
         {
             return;
@@ -91,13 +91,13 @@ internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenT
         var rows = answer.Rows.Length + answer.Result!.UnlistedRows;
         foreach (var span in call.Accept(answer))
         {
-            transaction.AddSpan(PlantedBug.Is(BugAddsNoSpans) ? default : span, rows);
+            transaction.Reads.AddSpan(PlantedBug.Is(BugAddsNoSpans) ? default : span, rows);
             rows = 0;
         }
 
         if (answer.Result.FirstToExpire is { } first && !PlantedBug.Is(BugOutlivesRows))
         {
-            transaction.DependOnLife(first.Key, first.At);
+            transaction.Reads.DependOnLife(first.Key, first.At);
         }
     }
 }

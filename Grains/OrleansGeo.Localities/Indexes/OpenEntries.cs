@@ -32,7 +32,7 @@ internal static class OpenEntries
 
             if (entry.MayBeAssumed)
             {
-                transaction.AssumeAbsent(entry.Key, entry.Table, entry.Row);
+                transaction.Reads.AssumeAbsent(entry.Key, entry.Table, entry.Row);
             }
         }
 

@@ -52,8 +52,8 @@ internal sealed class FixedTimestampReads(GatewayServices core)
             && (record.Info.Hold?.Next is null || PlantedBug.Is(BugIgnoresAnnouncement));
         if (!isKnown && !PlantedBug.Is(BugTrustsOldRecord))
         {
-            (scope.Tables ??= new()).Add(table);
-            scope.ReliesOnSchema = true;
+            (scope.Schema.Tables ??= new()).Add(table);
+            scope.Schema.IsReliedOn = true;
         }
     }
 
@@ -65,16 +65,16 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         {
             case ReadBound.Exact { StalenessMs: >= 0 and <= StalenessMsMax } exact:
                 var then = core.Host.ClockAgo(exact.StalenessMs);
-                var ageMicros = then < scope.Session ? 0 : exact.StalenessMs * 1000;
-                var at = HlcTimestamp.Later(then, scope.Session);
+                var ageMicros = then < scope.Whole.Session ? 0 : exact.StalenessMs * 1000;
+                var at = HlcTimestamp.Later(then, scope.Whole.Session);
                 var text = ConsistencyText($"exact;ms={exact.StalenessMs}", exact.LocalOnly);
                 return (new(at, exact.LocalOnly, text, ageMicros, now.WallMillis), null);
             case ReadBound.At fixedTime when fixedTime.Timestamp > now:
                 return (default, FutureTimestamps.OfRead(core.Host, fixedTime.Timestamp, "Geo-Consistency"));
-            case ReadBound.At fixedTime when fixedTime.Timestamp < scope.Session:
+            case ReadBound.At fixedTime when fixedTime.Timestamp < scope.Whole.Session:
                 return (default, new(
                     GeoErrorKind.Invalid, "timestamp-before-session",
-                        $"{fixedTime.Timestamp} is older than {scope.Session}, which the session has already seen",
+                        $"{fixedTime.Timestamp} is older than {scope.Whole.Session}, which the session has already seen",
                     "Geo-Consistency"));
             case ReadBound.At fixedTime:
                 var consistency = ConsistencyText($"at;ts={fixedTime.Timestamp}", fixedTime.LocalOnly);
@@ -105,14 +105,14 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         }
 
         var now = core.Host.Clock;
-        if (newest > HlcTimestamp.Zero && IsFresh(newest, ageMicros, bound.MaxStalenessMs) && newest >= scope.Session)
+        if (newest > HlcTimestamp.Zero && IsFresh(newest, ageMicros, bound.MaxStalenessMs) && newest >= scope.Whole.Session)
         {
             return (new(HlcTimestamp.Earlier(newest, now), bound.LocalOnly, consistency, ageMicros, now.WallMillis), null);
         }
 
         return bound.LocalOnly
             ? (default, NotServedHere(scope, newest))
-            : (new(HlcTimestamp.Later(now, scope.Session), false, consistency, 0, now.WallMillis, AtLeaseholder: true), null);
+            : (new(HlcTimestamp.Later(now, scope.Whole.Session), false, consistency, 0, now.WallMillis, AtLeaseholder: true), null);
     }
 
     private static GeoError BadStaleness { get; } = new(
@@ -162,10 +162,10 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                 switch (result.Outcome)
                 {
                     case RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TooOld or RangeOutcome.TooHeavy:
-                        scope.AddHops(result.Path);
+                        scope.Cost.AddHops(result.Path);
                         scope.AddRowsRead(range.Id, result.Outcome);
-                        scope.SetServer(result.ServedBy, core.Host.LeaderHint(range.Id));
-                        return scope.Whole.ChargeAnswer(new(result.Outcome, null));
+                        scope.Cost.SetServer(result.ServedBy, core.Host.LeaderHint(range.Id));
+                        return scope.Whole.Answers.Charge(new(result.Outcome, null), scope.Options);
                     case RangeOutcome.TooFresh fresh:
                         newest = HlcTimestamp.Later(newest, fresh.Newest);
                         break;
@@ -251,7 +251,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
             ? LocalTimeoutMs
             : LocalRetryTimeoutMs + ((core.Host.RttMicros(node) ?? 0) * 4 / 1000.0);
         var timeout = TimeSpan.FromMilliseconds(Math.Min(timeoutMs, Math.Max(1, scope.Remaining.TotalMilliseconds)));
-        using var timer = scope.TimeCall(operation, range.Id, node);
+        using var timer = scope.Whole.TimeCall(operation, range.Id, node);
         var result = await scope.CallAsync(node, range, operation, timeout, isStale: true);
         if (result.Outcome is null)
         {

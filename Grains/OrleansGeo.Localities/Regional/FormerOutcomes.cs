@@ -19,10 +19,10 @@ internal static class FormerOutcomes
         }
 
         var part = scope.Fork();
-        (part.Tables, part.ReliesOnSchema) = (new(), true);
-        foreach (var table in scope.Tables?.All.Prepend(kept.Info) ?? [kept.Info])
+        part.Schema.RelyOn(new());
+        foreach (var table in scope.Schema.Tables?.All.Prepend(kept.Info) ?? [kept.Info])
         {
-            part.Tables.Add(table);
+            part.Schema.Tables!.Add(table);
         }
 
         var found = await search(part);

@@ -30,7 +30,8 @@ internal sealed class LatestTimestamps(GatewayServices core)
 
     private static RangePart PartOf(RequestState scope, RangeDescriptor range, KeySpan span)
     {
-        var asked = scope.Tables?.WithVersion(range, new RangeOperation.LatestTimestamp(span), scope.ReliesOnSchema, isStale: false);
+        var asked = scope.Schema.Tables?.WithVersion(
+            range, new RangeOperation.LatestTimestamp(span), scope.Schema.IsReliedOn, isStale: false);
         return new(range.Id, span, range.Generation, (asked as RangeOperation.Versioned)?.SchemaVersion ?? 0);
     }
 
@@ -53,7 +54,7 @@ internal sealed class LatestTimestamps(GatewayServices core)
         var ask = new RangeOperation.LatestTimestamps([.. parts.Select(part => PartOf(scope, part.Range, part.Span))]);
         var patience = TimeSpan.FromMicroseconds(WorkMicros + (3 * core.RttMicros(node)));
         CallResult result;
-        using (scope.TimeCall(ask, parts[0].Range.Id, node))
+        using (scope.Whole.TimeCall(ask, parts[0].Range.Id, node))
         {
             var timeout = patience < scope.Remaining / 2 ? patience : scope.Remaining / 2;
             result = await core.Host.CallAsync(node, parts[0].Range.Id, ask, timeout, scope.Cancellation);
@@ -64,8 +65,8 @@ internal sealed class LatestTimestamps(GatewayServices core)
             return await AskEachAsync(scope, parts);
         }
 
-        scope.AddHops(result.Path);
-        scope.SetServer(node, core.ReadReplicas.Of(parts[0].Range) == node ? core.Host.LeaderHint(parts[0].Range.Id) : node);
+        scope.Cost.AddHops(result.Path);
+        scope.Cost.SetServer(node, core.ReadReplicas.Of(parts[0].Range) == node ? core.Host.LeaderHint(parts[0].Range.Id) : node);
         var answered = new CallEnd(new RangeOutcome.Found([], found.Latest, true, node), null);
         if (found.Unanswered.IsEmpty || PlantedBug.Is(BugSkipsUnanswered))
         {

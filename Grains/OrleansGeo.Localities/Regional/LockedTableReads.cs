@@ -32,14 +32,14 @@ internal sealed class LockedTableReads(GatewayServices core, TableRecord table, 
     /// <summary>Returns the table of a key if another transaction has locked it, and the request uses its present definition.</summary>
     public static TableRecord? FindLocked(GatewayServices core, RequestState scope, Key route, bool before)
     {
-        if (core.View.Drafts.IsEmpty || scope.Tables is not { } used || PlantedBug.Is(BugWaits)
+        if (core.View.Drafts.IsEmpty || scope.Schema.Tables is not { } used || PlantedBug.Is(BugWaits)
             || core.Router.Find(core.View, route, before) is not { } range)
         {
             return null;
         }
 
         return core.View.TableOf(range.PartitionId) is { Info: { Hold.IsClosed: true } info } locked
-            && used.Find(info.Id)?.SchemaVersion == info.SchemaVersion && scope.Draft?.Has(info.Id) != true
+            && used.Find(info.Id)?.SchemaVersion == info.SchemaVersion && scope.Schema.Draft?.Has(info.Id) != true
             ? locked
             : null;
     }
@@ -48,7 +48,7 @@ internal sealed class LockedTableReads(GatewayServices core, TableRecord table, 
     public async Task<CallEnd> ReadAsync(RequestState scope, Func<RequestState, Task<CallEnd>> read)
     {
         var part = scope.Fork();
-        part.ForgetTables();
+        part.Schema.ForgetTables();
         var (isComplete, error) = await HasAllChangesAsync(part);
         if (isComplete)
         {
@@ -57,7 +57,7 @@ internal sealed class LockedTableReads(GatewayServices core, TableRecord table, 
             return end;
         }
 
-        scope.AddHops(part.Path);
+        scope.Cost.AddHops(part.Cost.Path);
         if (error is not null)
         {
             return new(null, error);

@@ -42,7 +42,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
             found = await FindInDraftAsync(part, name, table.Id, pin) ?? found;
         }
 
-        scope.AddHops(part.Path);
+        scope.Cost.AddHops(part.Cost.Path);
         return found;
     }
 

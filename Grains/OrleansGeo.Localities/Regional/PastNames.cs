@@ -25,7 +25,7 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
     /// <summary>True if a result must pass <see cref="CheckAsync"/>. It may also be that a row was not found.</summary>
     public static bool AreInDoubt<T>(RequestState scope, TableRecord table, ReadBound bound, GeoResult<T> result)
         where T : class =>
-        bound is not ReadBound.StrongRead && result.Meta.ReadTimestamp < table.NamedSince && !scope.HasCheckedNames
+        bound is not ReadBound.StrongRead && result.Meta.ReadTimestamp < table.NamedSince && !scope.Whole.Names.AreChecked
         && result.Error is null or { Kind: GeoErrorKind.NotFound } && !PlantedBug.Is(BugTrustsNames);
 
     /// <summary>Returns the result of a read, or what replaces it.</summary>

@@ -25,7 +25,7 @@ internal static class PastReads
         {
             ReadBound.At given => given.Timestamp,
             ReadBound.Exact { StalenessMs: >= 0 and <= FixedTimestampReads.StalenessMsMax } exact =>
-                HlcTimestamp.Later(core.Host.ClockAgo(exact.StalenessMs), scope.Session),
+                HlcTimestamp.Later(core.Host.ClockAgo(exact.StalenessMs), scope.Whole.Session),
             _ => HlcTimestamp.Max,
         };
         var definition = PastTables.At(table.Info, expected);

@@ -114,7 +114,7 @@ internal sealed class RowBatch(
     // Returns true if a write is to be tried again. All writes share one pause, so a batch takes at most that much longer.
     private async ValueTask<bool> AwaitTurnsAsync(GeoError? error)
     {
-        if (!GatewayServices.IsSlowed(error) || scope.IdempotencyKey is null || _turnsReturned is { IsCompleted: true }
+        if (!GatewayServices.IsSlowed(error) || scope.Options.IdempotencyKey is null || _turnsReturned is { IsCompleted: true }
             || scope.Remaining < 2 * s_turnTime || PlantedBug.Is(BugFailuresTakeAllTurns))
         {
             return false;

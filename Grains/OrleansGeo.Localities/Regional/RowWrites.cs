@@ -35,7 +35,7 @@ internal sealed class RowWrites(
 
     /// <summary>Executes a request that writes one row.</summary>
     public Task<GeoResult<WriteResult>> WriteAsync(RequestState scope, TableRef name, RowWrite write) =>
-        WriteAsync(scope, name, write, scope.IdempotencyKey, null);
+        WriteAsync(scope, name, write, scope.Options.IdempotencyKey, null);
 
     /// <summary>Executes a write. If it has a position in a batch, the defaults of the whole batch must have been generated.</summary>
     public async Task<GeoResult<WriteResult>> WriteAsync(
@@ -82,7 +82,8 @@ internal sealed class RowWrites(
         }
 
         var batch = new RowBatch(
-            core, scope, name, writes, (part, position) => WriteAsync(part, name, writes[position], scope.IdempotencyKey, position));
+            core, scope, name, writes,
+            (part, position) => WriteAsync(part, name, writes[position], scope.Options.IdempotencyKey, position));
         return scope.Ok(new Listing<GeoResult<WriteResult>>(await batch.RunAsync()));
     }
 
@@ -165,7 +166,7 @@ internal sealed class RowWrites(
         RequestState scope, TableInfo table, RowWrite write, RequestName name, bool isRepeated)
     {
         var earlier = await core.RunAsync(
-            CostlyWork.HasCostlyHistory(table), () => EarlierRequest.Of(table, write, name.Id, scope.Region, isRepeated));
+            CostlyWork.HasCostlyHistory(table), () => EarlierRequest.Of(table, write, name.Id, scope.Options.Region, isRepeated));
         return await lookup.FindOutcomeAsync(scope, earlier, name);
     }
 

@@ -230,7 +230,7 @@ internal sealed class ScanPageBuilder
             return answer;
         }
 
-        var room = RowRemoval.BatchRows - (strong.RowsToRemove?.Count ?? 0);
+        var room = RowRemoval.BatchRows - (strong.Whole.RowsToRemove?.Count ?? 0);
         for (var i = 0; i < answer.Rows.Length - 1; i++)
         {
             var one = answer.Rows[i];

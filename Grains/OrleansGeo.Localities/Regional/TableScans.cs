@@ -65,7 +65,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             return scope.Fail<ScanPage>(invalid);
         }
 
-        scope.ReliesOnSchema |= scan.Index is not null || !page.Partitions.IsEmpty;
+        scope.Schema.IsReliedOn |= scan.Index is not null || !page.Partitions.IsEmpty;
         if (pinned is not { } at)
         {
             if (span.IsEmpty || !page.PlacesOf(span).Any())

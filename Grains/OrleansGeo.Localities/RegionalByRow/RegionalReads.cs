@@ -161,10 +161,10 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
 
     private async Task<GeoResult<VersionedRow>> ReadEverywhereAsync(RequestState scope, RowLocations row)
     {
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         for (var round = 0; !scope.IsOver; round++)
         {
-            var from = HlcTimestamp.Later(core.Host.Clock, scope.Session);
+            var from = HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session);
             var parts = row.Places.Select(_ => scope.Fork()).ToArray();
             var open = row.Places.Select((place, i) => parts[i].FinishAsync(ReadPlaceAsync(parts[i], place, from))).ToList();
             var (earliest, latest, error) = (HlcTimestamp.Max, HlcTimestamp.Zero, (GeoError?)null);
@@ -226,8 +226,8 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
 
     private async Task<GeoResult<Listing<VersionedRow?>>> ReadStrongAsync(RequestState scope, RowLocations[] wanted)
     {
-        scope.ReliesOnSchema = true;
-        var from = HlcTimestamp.Later(core.Host.Clock, scope.Session);
+        scope.Schema.IsReliedOn = true;
+        var from = HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session);
         Key[] likely = [.. await FindLikelyPlacesAsync(scope, wanted)];
         (Dictionary<Key, FoundValue>? found, var at, GeoError? error) = (null, from, null);
         if (likely.Length == 0)
@@ -242,7 +242,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
         if (found is null || Array.Exists(wanted, row => row.FoundIn(found) is null))
         {
             Key[] everywhere = [.. wanted.SelectMany(row => row.Places).Distinct()];
-            from = HlcTimestamp.Later(core.Host.Clock, scope.Session);
+            from = HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session);
             (found, at, error) = await transactionReads.ReadAsync(scope, everywhere, from, false);
         }
 
@@ -261,7 +261,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
     private async Task<GeoResult<Listing<VersionedRow?>>> ReadStaleAsync(
         RequestState scope, TableInfo table, Key[] names, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
     {
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         var regions = RowLayout.Of(table).Regions!;
         var each = regions.Partitions.Length;
         Key[] places = [.. names.SelectMany(name => regions.InAll(name))];

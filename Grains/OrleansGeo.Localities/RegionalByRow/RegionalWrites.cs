@@ -35,8 +35,8 @@ internal sealed class RegionalWrites(GatewayServices core, PlannedRequests plann
         RequestState scope, TableInfo table, RowWrite write, RequestName name, bool isNamed)
     {
         var regions = RowLayout.Of(table).Regions!;
-        if (SingleRegionFastPath.TryPlan(table, write, name.Id.AsSpan(), (core.Host.Self.Region, scope.Region), isNamed, out var first)
-            is { } invalid)
+        var origin = (core.Host.Self.Region, scope.Options.Region);
+        if (SingleRegionFastPath.TryPlan(table, write, name.Id.AsSpan(), origin, isNamed, out var first) is { } invalid)
         {
             return scope.Fail<WriteResult>(invalid);
         }

@@ -19,7 +19,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
             foreach (var row in rows.Where(row => !row.Places.Any(transaction.Writes.ContainsKey) && row.FoundIn(found) is null))
             {
                 var known = row.Places.Where(
-                    place => transaction.Rows.TryGetValue(place, out var read) && read.Version > HlcTimestamp.Zero);
+                    place => transaction.Reads.Rows.TryGetValue(place, out var read) && read.Version > HlcTimestamp.Zero);
                 Key[] first = row.HasSeveralPlaces
                     ? [.. known.Append(row.In(core.Host.Self.Region) ?? row.Places[0]).Take(1)]
                     : [row.Places[0]];

@@ -28,7 +28,7 @@ internal static class CatalogAnnouncement
             if (result.Outcome is RangeOutcome.Described or RangeOutcome.NoReplica)
             {
                 // A node without a replica is joining. It asks for what it does not know.
-                part.AddHops(result.Path);
+                part.Cost.AddHops(result.Path);
                 break;
             }
 

@@ -199,7 +199,7 @@ internal sealed class CatalogReader(GatewayServices core)
         }
 
         // A request that has waited for its table must not name another row with its key. SQL is planned again instead.
-        if ((scope.FirstNames ??= core.View.Tables) is var first && table.Info.Lineage is not null && !scope.HasCheckedNames
+        if ((scope.Whole.Names.First ??= core.View.Tables) is var first && table.Info.Lineage is not null && !scope.Whole.Names.AreChecked
             && first.GetValueOrDefault((name.Database, name.Table))?.Info is { } then && then.Id != table.Info.Id
             && then.Identity == table.Info.Identity && !TableSuccession.HaveSameKey(then, table.Info) && !PlantedBug.Is(BugReusesKey))
         {
@@ -208,7 +208,7 @@ internal sealed class CatalogReader(GatewayServices core)
                 $"the key of {name.Table} became ({string.Join(", ", table.Info.Spec.PrimaryKey)}) while the request waited", "key"));
         }
 
-        scope.NamesFrom ??= core.View.Tables;
+        scope.Whole.Names.OfAttempt ??= core.View.Tables;
         scope.AddTable(table.Info);
         return (table, null);
     }
@@ -226,7 +226,7 @@ internal sealed class CatalogReader(GatewayServices core)
         };
         var known = core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved ?? HlcTimestamp.Zero;
         var isComplete = known > HlcTimestamp.Zero && core.View.AnnouncedDraftIn(name.Database) is null;
-        return isComplete && known >= HlcTimestamp.Later(oldest, scope.Session) ? NoTable(name)
+        return isComplete && known >= HlcTimestamp.Later(oldest, scope.Whole.Session) ? NoTable(name)
             : FixedTimestampReads.IsLocalOnly(bound) ? new FixedTimestampReads(core).TooFresh(known)
             : null;
 

@@ -146,12 +146,12 @@ internal sealed class GatewayServices
             return read.Error;
         }
 
-        var (leaseholder, began) = (scope.ServedBy, Host.Time.GetTimestamp());
+        var (leaseholder, began) = (scope.Cost.ServedBy, Host.Time.GetTimestamp());
         for (var round = 0; MayRetry(scope, began); round++)
         {
             var timeout = TimeSpan.FromMilliseconds(Math.Min(1000, scope.Remaining.TotalMilliseconds));
             var status = await Host.CallAsync(leaseholder, SystemKeys.RangeId, new RangeOperation.Status(), timeout, scope.Cancellation);
-            scope.AddHops(status.Path);
+            scope.Cost.AddHops(status.Path);
             if (status.Outcome is RangeOutcome.Described described)
             {
                 return await AwaitViewAsync(scope, described.Applied);
@@ -220,16 +220,16 @@ internal sealed class GatewayServices
     private async Task<bool> HaveTablesChangedAsync(RequestState scope)
     {
         var before = View.Tables;
-        scope.ForgetTables();
+        scope.Schema.ForgetTables();
         return await RefreshSystemAsync(scope) is null && !ReferenceEquals(before, View.Tables);
     }
 
     private async Task<bool> CatchUpAsync(RequestState scope)
     {
         // The ranges of a closed table refuse every version until its draft has ended.
-        var mayBeClosed = !View.Drafts.IsEmpty && ReferenceEquals(scope.NamesFrom ?? View.Tables, View.Tables);
-        scope.NamesFrom = null;
-        scope.ForgetTables();
+        var mayBeClosed = !View.Drafts.IsEmpty && ReferenceEquals(scope.Whole.Names.OfAttempt ?? View.Tables, View.Tables);
+        scope.Whole.Names.OfAttempt = null;
+        scope.Schema.ForgetTables();
         var began = Host.Time.GetTimestamp();
         for (var round = 0; MayRetry(scope, began); round++)
         {
@@ -297,7 +297,7 @@ internal sealed class GatewayServices
                 await Host.AwaitSystemAsync(index, either.Token);
                 return null;
             }
-            catch (OperationCanceledException) when (isLast || scope.IsCancelled || scope.Cancellation.IsCancellationRequested)
+            catch (OperationCanceledException) when (isLast || scope.Whole.IsCancelled || scope.Cancellation.IsCancellationRequested)
             {
                 break;
             }
@@ -335,7 +335,7 @@ internal sealed class GatewayServices
         {
             // Timers drop fractions of a millisecond, so a shorter delay would be no pause at all.
             var pause = delay < remaining ? delay : remaining;
-            scope.AddPause(pause);
+            scope.Whole.Statistics.AddPause(pause);
             await Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds)), Host.Time, scope.Cancellation);
         }
         catch (OperationCanceledException)

@@ -59,7 +59,7 @@ internal sealed class MeasuredDistances(GatewayServices core)
 
             var timeout = TimeSpan.FromMilliseconds(Math.Min(1000, Math.Max(1, scope.Remaining.TotalMilliseconds)));
             var result = await core.Host.CallAsync(id, SystemKeys.RangeId, new RangeOperation.MeasuredRtts(), timeout, scope.Cancellation);
-            scope.AddHops(result.Path);
+            scope.Cost.AddHops(result.Path);
             if (result.Outcome is RangeOutcome.Rtts measured)
             {
                 _known[region] = (measured, core.Host.Time.GetTimestamp());

@@ -35,7 +35,7 @@ internal static class MissingRanges
     /// restart, because that name may have another table now.
     /// </summary>
     public static GeoError ErrorOfRemoved(GatewayServices core, RequestState scope) =>
-        scope.NamesFrom is { } tables && !ReferenceEquals(tables, core.View.Tables)
+        scope.Whole.Names.OfAttempt is { } tables && !ReferenceEquals(tables, core.View.Tables)
             ? GatewayServices.Outdated
             : new(GeoErrorKind.NotFound, RangeRequestSender.TableDropped, "no range holds the key any more: the table was dropped");
 }

@@ -117,7 +117,7 @@ internal sealed class RangeRequestSender
 
             _firstRange ??= range;
             CallResult result;
-            using (_scope.TimeCall(_operation, range.Id, target))
+            using (_scope.Whole.TimeCall(_operation, range.Id, target))
             {
                 result = await SendAsync(range, target);
             }
@@ -221,7 +221,7 @@ internal sealed class RangeRequestSender
     {
         _mayBeReceived = true;
         _anyAnswer = true;
-        _scope.AddHops(result.Path);
+        _scope.Cost.AddHops(result.Path);
         switch (result.Outcome)
         {
             case RangeOutcome.NotLeaseholder other:
@@ -257,16 +257,19 @@ internal sealed class RangeRequestSender
     {
         if (result.ServedBy == _regionalReplica)
         {
-            _scope.SetServer(result.ServedBy, Host.LeaderHint(range.Id));
+            _scope.Cost.SetServer(result.ServedBy, Host.LeaderHint(range.Id));
         }
         else
         {
             _core.Router.NoteLeaseholder(range.Id, result.ServedBy);
-            _scope.SetServer(result.ServedBy, result.ServedBy);
-            _scope.SetRoute(_route, range, result.ServedBy);
+            _scope.Cost.SetServer(result.ServedBy, result.ServedBy);
+            if (_scope.Options.WantsRoute)
+            {
+                _scope.Cost.SetRoute(_scope.Whole.Host, _route, range, result.ServedBy);
+            }
         }
 
-        _scope.AddHops(QuorumPathOf(result.Outcome));
+        _scope.Cost.AddHops(QuorumPathOf(result.Outcome));
         _scope.AddRowsRead(range.Id, result.Outcome);
     }
 

@@ -1,22 +1,20 @@
 using System.Diagnostics;
 using OrleansGeo.Requests;
 using OrleansGeo.Transactions;
-using OrleansGeo.Wire;
 
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// The state of one request: its deadline, the wide-area hops that it has taken, and the timestamps that it has seen. Parts that run in
-/// parallel each have a fork. Only the hops of the slowest part count, because the request did not wait for the others.
+/// The state of one request, or of one of its parts. Parts that run in parallel each have a fork, with its own <see cref="Deadline"/>,
+/// <see cref="Cost"/>, <see cref="Schema"/> and the timestamps that it has seen. All parts share the <see cref="Whole"/>.
 /// </summary>
 internal sealed class RequestState
 {
     private readonly WholeRequest _whole;
     private TimeSpan _timeout;
+    private RequestCost _cost;
+    private RequestSchema _schema;
     private long _finished;
-
-    // Hops for which the request has waited, but which its path does not have, because the length of a path is limited.
-    private int _unlistedHops;
 
     public RequestState(
         IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, TimeSpan waited = default)
@@ -25,18 +23,17 @@ internal sealed class RequestState
         (_whole, _timeout, Seen, Cancellation) = (new(host, options, session, arrived), options.Timeout, session, cancellation);
         RestartAge();
         var pid = options.Link is { Pid: not 0 } connection ? connection.Pid : WorkOrigin.PidOf(host.Self.Id.Value, 0);
-        Origin = options.Origin.IsSome ? options.Origin : new(pid, Began);
+        _whole.Origin = options.Origin.IsSome ? options.Origin : new(pid, Began);
     }
 
     private RequestState(RequestState whole, TimeSpan timeout)
     {
-        (_whole, _timeout, Seen, Cancellation) = (whole._whole, timeout, whole.Session, whole.Cancellation);
-        (Span, Began, Tables, ReliesOnSchema) = (whole.Span, whole.Began, whole.Tables, whole.ReliesOnSchema);
-        (Holder, PassesLocks, Draft, IsAhead) = (whole.Holder, whole.PassesLocks, whole.Draft, whole.IsAhead);
+        (_whole, _timeout, Seen, Cancellation) = (whole._whole, timeout, whole._whole.Session, whole.Cancellation);
+        (_schema, Began, Holder, PassesLocks, IsAhead) = (whole._schema, whole.Began, whole.Holder, whole.PassesLocks, whole.IsAhead);
     }
 
     /// <summary>The trace span of the request; null when it is not traced. All parts share it.</summary>
-    public Activity? Span { get; init; }
+    public Activity? Span { get => _whole.Span; init => _whole.Span = value; }
 
     /// <summary>The client's options. All parts share them.</summary>
     public RequestOptions Options => _whole.Options;
@@ -44,36 +41,20 @@ internal sealed class RequestState
     /// <summary>The state that all parts share.</summary>
     public WholeRequest Whole => _whole;
 
-    /// <summary>The request of a client for which it works. A step of a transaction takes that of the transaction.</summary>
-    public WorkOrigin Origin { get => _whole.Origin; set => _whole.Origin = value; }
+    /// <summary>The time that this part may take.</summary>
+    public RequestDeadline Deadline => new(this, ref _timeout);
 
-    /// <summary>Another session has cancelled the request, so it has no time left. All parts share it.</summary>
-    public bool IsCancelled => _whole.IsCancelled;
+    /// <summary>The hops for which this part has waited, and who has answered.</summary>
+    public ref RequestCost Cost => ref _cost;
+
+    /// <summary>The versions of the tables that this part uses. A fork begins with a copy.</summary>
+    public ref RequestSchema Schema => ref _schema;
 
     /// <summary>The name that the called node gave the request when it forwarded it to this one; null on the called node.</summary>
     public RequestName? ForwardedAs { get; init; }
 
-    public string? Region => Options.Region;
-
-    public string? IdempotencyKey => Options.IdempotencyKey;
-
-    /// <summary>
-    /// The answer depends on which indexes or partitions the tables have. So a node that knows a newer schema must not answer.
-    /// </summary>
-    public bool ReliesOnSchema { get; set; }
-
-    /// <summary>
-    /// The tables that the request uses, if their schema versions matter; null for none. A fork shares the tables found before it.
-    /// </summary>
-    public RequestSchemaVersions? Tables { get; set; }
-
-    /// <summary>
-    /// The changes of the schema by the transaction of the request; null for none. A fork shares one that was set before it.
-    /// </summary>
-    public ICatalogDraft? Draft { get; set; }
-
     /// <summary>The catalog in which the request finds the definitions of tables.</summary>
-    public SystemView View => Draft?.View ?? Host.System;
+    public SystemView View => _schema.Draft?.View ?? Host.System;
 
     /// <summary>
     /// When the request began. Its retries keep this time: if two requests need the same rows, the earlier one goes first. No two requests
@@ -103,127 +84,28 @@ internal sealed class RequestState
         set => (_whole.Turns ??= []).Add(field = value!);
     }
 
-    /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>. All parts share them.</summary>
-    public List<(TableInfo Table, Key Row)>? RowsToRemove
-    {
-        get => _whole.RowsToRemove;
-        set => _whole.RowsToRemove = value;
-    }
-
     /// <summary>Set during a read of keys that must not be divided. Parts of the request do not share it.</summary>
     public ShorterRead? ShorterRead { get; set; }
-
-    /// <summary>The request does the work of <see cref="PastNames"/> itself. All parts share it.</summary>
-    public bool HasCheckedNames
-    {
-        get => _whole.HasCheckedNames;
-        set => _whole.HasCheckedNames = value;
-    }
-
-    /// <summary>The tables of the view in which this attempt first looked up a name; null if it has not. All parts share it.</summary>
-    public object? NamesFrom { get => _whole.NamesFrom; set => _whole.NamesFrom = value; }
-
-    /// <summary>The tables of the catalog when the request first looked one up. All parts and attempts share them.</summary>
-    public ImmutableSortedDictionary<(string Database, string Table), TableRecord>? FirstNames
-    {
-        get => _whole.FirstNames;
-        set => _whole.FirstNames = value;
-    }
-
-    /// <summary>The caller reads no session token, so the answers have none. All parts share it.</summary>
-    public bool OmitsToken { get => _whole.OmitsToken; set => _whole.OmitsToken = value; }
-
-    /// <summary>The error of the last call to a range that ended without an outcome; null if there was none. All parts share it.</summary>
-    public GeoError? LastError => _whole.LastError;
 
     /// <summary>The client's cancellation.</summary>
     public CancellationToken Cancellation { get; private init; }
 
-    /// <summary>The timestamp of the client's session; zero without one.</summary>
-    public HlcTimestamp Session => _whole.Session;
-
     /// <summary>The highest timestamp this request read at or wrote.</summary>
     public HlcTimestamp Seen { get; private set; }
 
-    /// <summary>The wide-area hops so far.</summary>
-    public WanPath? Path { get; private set; }
-
-    /// <summary>The number of hops.</summary>
-    public int Hops => (Path?.Count ?? 0) + _unlistedHops;
-
-    /// <summary>The round trips between regions so far.</summary>
-    public int RoundTrips => CausalPath.RoundTrips(Hops);
-
-    /// <summary>The rows and index entries of tables that replicas have read for all parts.</summary>
-    public long RowsRead => _whole.RowsRead;
-
-    /// <summary>The part runs while its query works, so it leaves <see cref="RowsRead"/> to the step that takes its answers.</summary>
+    /// <summary>The part runs while its query works, so it leaves the count of rows to the step that takes its answers.</summary>
     public bool IsAhead { get; set; }
 
-    /// <summary>How often a statement, transaction or commit has begun again in any part.</summary>
-    public int Retries => _whole.Retries;
-
-    /// <summary>The node that answered last.</summary>
-    public NodeId ServedBy { get; private set; }
-
-    /// <summary>The leaseholder of the range that answered last, if it is known.</summary>
-    public NodeId Leaseholder { get; private set; }
-
-    /// <summary>The range that answered last, if the client wants to know it and should call another node for it.</summary>
-    public KeyRoute? Route { get; private set; }
-
-    /// <summary>The time left until the deadline; zero or less when it has passed.</summary>
-    public TimeSpan Remaining => IsCancelled ? TimeSpan.Zero : _timeout - Elapsed;
+    /// <inheritdoc cref="RequestDeadline.Remaining"/>
+    public TimeSpan Remaining => Deadline.Remaining;
 
     /// <summary>The deadline has passed, or the client has cancelled the request.</summary>
     public bool IsOver => Cancellation.IsCancellationRequested || Remaining <= TimeSpan.Zero;
 
-    /// <summary>True between <see cref="AllowProlonging"/> and <see cref="EndProlonging"/>. All parts share it.</summary>
-    public bool MayProlong => _whole.AgeMax != TimeSpan.Zero;
-
     private IGatewayHost Host => _whole.Host;
-
-    private TimeSpan Age => Host.Time.GetElapsedTime(_whole.Started);
-
-    // The time that counts for deadlines.
-    private TimeSpan Elapsed => Age - _whole.Postponed;
 
     /// <summary>Makes a part of this request that runs in parallel with others.</summary>
     public RequestState Fork() => new(this, _timeout);
-
-    /// <summary>Moves the deadline. The records of writes are kept for a limited time, so no write may use a longer one.</summary>
-    public void SetRemaining(TimeSpan remaining) => _timeout = Elapsed + remaining;
-
-    /// <summary>While it may be prolonged, the time until it must end.</summary>
-    public TimeSpan ProlongingLeft => _whole.AgeMax - Age;
-
-    /// <summary>Allows <see cref="Prolong"/> for some time from now; null for any time.</summary>
-    public void AllowProlonging(TimeSpan? within) => _whole.AgeMax = within is { } time ? Age + time : TimeSpan.MaxValue;
-
-    /// <summary>Forbids <see cref="Prolong"/>. After work that has used it, the rest of the request has the whole timeout.</summary>
-    public void EndProlonging(TimeSpan postponedBefore)
-    {
-        _whole.AgeMax = TimeSpan.Zero;
-        if (_whole.Postponed != postponedBefore)
-        {
-            SetRemaining(Options.Timeout);
-        }
-    }
-
-    /// <summary>
-    /// Gives a request that makes progress its timeout again. So it can take long, but no call and no wait takes longer than that
-    /// timeout. The attempts of one write must stay within a minute, so it does nothing while one is open.
-    /// </summary>
-    public void Prolong(bool evenIfOver = false)
-    {
-        if (MayProlong && !HasOpenWrite && Remaining is var remaining && (evenIfOver || remaining > TimeSpan.Zero))
-        {
-            Postpone(TimeSpan.FromTicks(Math.Max(0, Math.Min(Options.Timeout.Ticks, ProlongingLeft.Ticks) - remaining.Ticks)));
-        }
-    }
-
-    /// <summary>Moves the deadlines of all parts.</summary>
-    public void Postpone(TimeSpan time) => _whole.Postponed += time;
 
     /// <summary>Makes a part that another token cancels.</summary>
     public RequestState Fork(CancellationToken cancellation) => new(this, _timeout) { Cancellation = cancellation };
@@ -243,37 +125,16 @@ internal sealed class RequestState
     /// <summary>Makes a part with a time limit, which is never longer than the time that this request has left.</summary>
     public RequestState Fork(TimeSpan within)
     {
-        var timeout = Elapsed + within;
+        var timeout = Deadline.Elapsed + within;
         return new(this, timeout < _timeout ? timeout : _timeout);
     }
 
-    /// <summary>
-    /// Adds a table that the request uses. Once one table matters, all tables are added: one whose version does not matter now may have
-    /// changed when the request uses it again.
-    /// </summary>
+    /// <summary>Adds a table that the request uses.</summary>
     public void AddTable(TableInfo table)
     {
-        SetSubject(table);
-        if (Tables is not null || RequestSchemaVersions.Matters(table))
-        {
-            (Tables ??= new()).Add(table);
-        }
+        _whole.SetSubject(table);
+        _schema.AddVersionOf(table);
     }
-
-    /// <summary>Continues a transaction. Ranges refuse its versions of the tables if newer ones mean something else.</summary>
-    public void UseTablesOf(OpenTransaction transaction) =>
-        (Tables, ReliesOnSchema, Draft) = (transaction.Tables, true, transaction.Draft);
-
-    /// <summary>Lets the following calls go without versions of tables, until a table is added.</summary>
-    public void ForgetTables() => (Tables, ReliesOnSchema) = (null, false);
-
-    /// <summary>
-    /// Names a table. The log of slow requests shows the first, and an error about collected versions the one with the shortest history.
-    /// </summary>
-    public void SetSubject(TableInfo table) => _whole.SetSubject(table);
-
-    /// <summary>Releases the locks that the writes of all parts have kept for another attempt. Call it when the request ends.</summary>
-    public void EndTurns() => _whole.Turns?.ForEach(static turn => turn.End(isDone: true));
 
     /// <summary>Returns a write with the owner of the request's row locks, if it has any. Other operations stay as they are.</summary>
     public RangeOperation WithLocks(RangeOperation operation) => operation.Unwrapped switch
@@ -336,49 +197,14 @@ internal sealed class RequestState
         {
             AddTimestamp(part.Seen);
             slowest = slowest is null || part._finished > slowest._finished
-                || (part._finished == slowest._finished && part.Hops > slowest.Hops)
+                || (part._finished == slowest._finished && part._cost.Hops > slowest._cost.Hops)
                 ? part
                 : slowest;
         }
 
         if (slowest is not null)
         {
-            AddHops(slowest.Path);
-            _unlistedHops += slowest._unlistedHops;
-            SetServer(slowest.ServedBy, slowest.Leaseholder);
-            Route = slowest.Route ?? Route;
-        }
-    }
-
-    /// <summary>Adds hops for which the request has waited.</summary>
-    public void AddHops(WanPath? path)
-    {
-        var hops = Hops + (path?.Count ?? 0);
-        Path = CausalPath.Join(Path, path);
-        _unlistedHops = hops - (Path?.Count ?? 0);
-    }
-
-    /// <summary>Adds the round trips of another request, for whose answer this one has waited.</summary>
-    /// <param name="answer">The cost in that answer.</param>
-    /// <param name="path">Its hops, if the answer has them too.</param>
-    public void AddCost(ResponseMeta answer, WanPath? path = null)
-    {
-        path ??= CausalPath.Of(answer, Host.System);
-        AddHops(path);
-        _unlistedHops += 2 * Math.Max(0, answer.RoundTrips - CausalPath.RoundTrips(path));
-    }
-
-    /// <summary>Records which node answered.</summary>
-    public void SetServer(NodeId by, NodeId leaseholder) => (ServedBy, Leaseholder) = (by, leaseholder.IsSome ? leaseholder : Leaseholder);
-
-    /// <summary>Records which range answered, unless this node is its leaseholder: then the client has called the right node.</summary>
-    public void SetRoute(Key key, RangeDescriptor range, NodeId leaseholder)
-    {
-        if (Options.WantsRoute)
-        {
-            Route = leaseholder != Host.Self.Id && Host.System.Nodes.TryGetValue(leaseholder, out var node)
-                ? new(key, range.Span, node.Name)
-                : null;
+            _cost.AddPart(slowest._cost);
         }
     }
 
@@ -387,48 +213,28 @@ internal sealed class RequestState
 
     /// <summary>Calls a replica of a range, with the schema version of the table if that version matters.</summary>
     public Task<CallResult> CallAsync(NodeId to, RangeDescriptor range, RangeOperation operation, TimeSpan timeout, bool isStale) =>
-        Host.CallAsync(to, range.Id, Tables?.WithVersion(range, operation, ReliesOnSchema, isStale) ?? operation, timeout, Cancellation);
+        Host.CallAsync(to, range.Id, _schema.WithVersion(range, operation, isStale), timeout, Cancellation);
 
     /// <summary>Sends the whole request to another node. The span is ambient only in this method.</summary>
     public async Task<CallResult> ForwardAsync(NodeId to, RangeId range, RangeOperation.Forward forward)
     {
-        using var timer = TimeCall(forward, range, to);
+        using var timer = _whole.TimeCall(forward, range, to);
         Activity.Current = Span;
         return await Host.CallAsync(to, range, forward, Remaining, Cancellation);
     }
 
-    /// <summary>Measures a call to a replica until the result is disposed.</summary>
-    public WholeRequest.CallTimer TimeCall(RangeOperation operation, RangeId range, NodeId node) => new(_whole, operation, range, node);
-
     /// <summary>Records how and when a call to a range has ended, and returns its end.</summary>
     public CallEnd Ended(CallEnd end)
     {
-        end = _whole.ChargeAnswer(end);
+        end = _whole.Answers.Charge(end, Options);
         _whole.LastError = end.Error ?? _whole.LastError;
         Finish();
         return end;
     }
 
-    /// <summary>Records a pause before a retry.</summary>
-    public void AddPause(TimeSpan pause) => _whole.Pauses += pause;
-
     /// <summary>Counts the rows that a replica has read for an answer.</summary>
-    public void AddRowsRead(RangeId range, RangeOutcome? outcome) => AddRowsRead(IsAhead || range == SystemKeys.RangeId ? null : outcome);
-
-    /// <summary>Does the same for an answer from a table.</summary>
-    public void AddRowsRead(RangeOutcome? outcome) => _whole.AddRowsRead(outcome);
-
-    /// <summary>Counts that a statement, transaction or commit begins again.</summary>
-    public void AddRetry() => _whole.Retries++;
-
-    /// <summary>True for the first statement that asks. It stands for the round trip that has brought the request to this node.</summary>
-    public bool TryChargeArrival() => !_whole.HasChargedArrival && (_whole.HasChargedArrival = true);
-
-    /// <summary>Names a statement that has ended. The log of slow requests shows the slowest.</summary>
-    public void NoteStatement(Reports.NamedStatement statement, double ms) => _whole.NoteStatement(statement, ms);
-
-    /// <summary>Describes where the time of the request went.</summary>
-    public SlowRequest Describe(string operation, string outcome, ResponseMeta meta) => _whole.Describe(operation, outcome, meta);
+    public void AddRowsRead(RangeId range, RangeOutcome? outcome) =>
+        _whole.Answers.AddRowsRead(IsAhead || range == SystemKeys.RangeId ? null : outcome);
 
     /// <summary>Makes a successful answer.</summary>
     public GeoResult<T> Ok<T>(T value, string consistency = "strong", HlcTimestamp? readAt = null, double stalenessMs = 0)
@@ -453,20 +259,20 @@ internal sealed class RequestState
     public ResponseMeta Meta(string consistency, HlcTimestamp? readAt, double stalenessMs)
     {
         var view = Host.System;
-        var server = ServedBy.IsSome && view.Nodes.TryGetValue(ServedBy, out var node) ? node : null;
+        var server = _cost.ServedBy.IsSome && view.Nodes.TryGetValue(_cost.ServedBy, out var node) ? node : null;
         return new(
             consistency,
             readAt,
             stalenessMs,
             server?.Name,
             server?.Region,
-            Leaseholder.IsSome && view.Nodes.TryGetValue(Leaseholder, out var leader) ? leader.Name : null,
-            RoundTrips,
-            Age.TotalMilliseconds,
-            CausalPath.OutboundLegs(Path, view),
-            Seen == HlcTimestamp.Zero || OmitsToken ? null : _whole.TokenOf(Seen))
+            _cost.Leaseholder.IsSome && view.Nodes.TryGetValue(_cost.Leaseholder, out var leader) ? leader.Name : null,
+            _cost.RoundTrips,
+            _whole.Age.TotalMilliseconds,
+            CausalPath.OutboundLegs(_cost.Path, view),
+            Seen == HlcTimestamp.Zero || _whole.OmitsToken ? null : _whole.TokenOf(Seen))
         {
-            Route = Route,
+            Route = _cost.Route,
         };
     }
 }

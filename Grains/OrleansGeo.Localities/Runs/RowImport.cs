@@ -242,7 +242,7 @@ internal sealed class RowImport(
             return open;
         }
 
-        var formed = await core.Host.RunBesideAsync(() => RowGroup.Of(table, _batch, others, idempotencyKey, scope.Region));
+        var formed = await core.Host.RunBesideAsync(() => RowGroup.Of(table, _batch, others, idempotencyKey, scope.Options.Region));
         foreach (var (position, written) in await groups.WriteAsync(scope, formed))
         {
             if (written is null)

@@ -42,7 +42,7 @@ internal sealed class ActiveRequests
     {
         if (wait is null)
         {
-            _waits.Add(wait = new(scope.Origin, since) { Obstacle = obstacle });
+            _waits.Add(wait = new(scope.Whole.Origin, since) { Obstacle = obstacle });
         }
 
         wait.Obstacle = obstacle;

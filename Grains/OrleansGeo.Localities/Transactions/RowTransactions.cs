@@ -12,7 +12,7 @@ internal sealed class RowTransactions(
 
     public async Task<GeoResult<TransactionResult>> RunAsync(RequestState scope, Requests.Transact transact)
     {
-        var (database, request, idempotencyKey) = (transact.Database, transact.Transaction, scope.IdempotencyKey);
+        var (database, request, idempotencyKey) = (transact.Database, transact.Transaction, scope.Options.IdempotencyKey);
         if (TransactionMapper.Check(request) is { } malformed)
         {
             return scope.Fail<TransactionResult>(malformed);
@@ -73,7 +73,8 @@ internal sealed class RowTransactions(
         async Task<GeoResult<TransactionResult>> ExecuteHereAsync(RequestName name)
         {
             if (name.IsSome && await lookup.FindOutcomeAsync(
-                scope, await MapEarlierAsync(tables, () => EarlierRequest.Of(request, tables, id, scope.Region)), name) is { } known)
+                scope, await MapEarlierAsync(tables, () => EarlierRequest.Of(request, tables, id, scope.Options.Region)), name)
+                is { } known)
             {
                 return Answer(scope, known);
             }
@@ -93,7 +94,7 @@ internal sealed class RowTransactions(
     {
         if (PlannedRequest.IsFor(request, tables))
         {
-            var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
+            var region = scope.Options.Region ?? (isNamed ? null : core.Host.Self.Region);
             return PlannedRequest.TryMap(request, tables, id.AsSpan(), region, out var rows) is { } refused
                 ? (null, refused)
                 : (async name => Answer(scope, await planned.RunAsync(scope, rows, name)), null);
@@ -114,7 +115,7 @@ internal sealed class RowTransactions(
         RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte>? id, GeoError invalid)
     {
         if (id is not { } named || request.Writes.IsEmpty
-            || await MapEarlierAsync(tables, () => EarlierRequest.OfInvalid(request, tables, named, scope.Region))
+            || await MapEarlierAsync(tables, () => EarlierRequest.OfInvalid(request, tables, named, scope.Options.Region))
                 is not { Count: > 0 } earlier)
         {
             return scope.Fail<TransactionResult>(invalid);
@@ -130,7 +131,7 @@ internal sealed class RowTransactions(
 
     private async Task<GeoResult<TransactionResult>> ReadAsync(RequestState scope, OneShotBody body)
     {
-        var from = HlcTimestamp.Later(core.TimeToRead(body.KeysRead), scope.Session);
+        var from = HlcTimestamp.Later(core.TimeToRead(body.KeysRead), scope.Whole.Session);
         var (found, at, error) = await transactionReads.ReadAsync(scope, body.KeysRead, from, body.IsStrict);
         if (found is null)
         {

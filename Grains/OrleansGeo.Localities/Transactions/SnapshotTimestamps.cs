@@ -53,7 +53,7 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
             return null;
         }
 
-        return asked is null ? null : new(HlcTimestamp.Later(core.Host.Clock, scope.Session), asked.Partitions);
+        return asked is null ? null : new(HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session), asked.Partitions);
     }
 
     // The answers of a running round may be older than a commit that the caller must see.
@@ -101,7 +101,7 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
     private async Task<bool> TryAskAsync(RequestState scope, string database, LeaseMap map, bool mustBeCheap)
     {
         var part = scope.Fork(s_waitMax);
-        part.ForgetTables();
+        part.Schema.ForgetTables();
         HlcTimestamp?[] answers = [];
         if (!PlantedBug.Is(BugTrustsClock))
         {
@@ -152,9 +152,9 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
             return null;
         }
 
-        using var timer = scope.TimeCall(ask, ask.Parts[0].Range, node);
+        using var timer = scope.Whole.TimeCall(ask, ask.Parts[0].Range, node);
         var result = await core.Host.CallAsync(node, ask.Parts[0].Range, ask, scope.Remaining / 2, scope.Cancellation);
-        scope.AddHops(result.Path);
+        scope.Cost.AddHops(result.Path);
         return result.Outcome as RangeOutcome.TimestampsFound;
     }
 
@@ -168,7 +168,7 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
             tables.Add(table.Info with { SchemaVersion = AnySchemaVersion, Hold = null });
         }
 
-        (scope.Tables, scope.ReliesOnSchema) = (tables, true);
+        scope.Schema.RelyOn(tables);
         var error = await SpansByRange.AskAsync(
             core, scope, parts.Select(static part => part.Span), static span => new RangeOperation.LatestTimestamp(span), ends.Add);
         return error is null && ends.TrueForAll(static end => end.Outcome is RangeOutcome.Found)

@@ -64,7 +64,7 @@ internal sealed partial class TransactionCoordinator
         }
 
         // The transaction is committed, so the error must not say that it is not.
-        scope.Whole.DropAnswers();
+        scope.Whole.Answers.NoteDropped();
         var found = await transactionReads.ReadInputsAsync(scope, body, at);
         return found is null
             ? Fail(TransactionRefusals.CommittedWithoutResult(at))
@@ -73,7 +73,7 @@ internal sealed partial class TransactionCoordinator
 
     private Key Anchor => body.Plan.Keys[0];
 
-    private HlcTimestamp Later(HlcTimestamp now) => HlcTimestamp.Later(now, HlcTimestamp.Later(_atLeast, scope.Session));
+    private HlcTimestamp Later(HlcTimestamp now) => HlcTimestamp.Later(now, HlcTimestamp.Later(_atLeast, scope.Whole.Session));
 
     private GeoResult<TransactionResult> Ok(TransactionResult result)
     {

@@ -95,7 +95,7 @@ internal sealed partial class TransactionCoordinator(
 
         for (var round = 0; !scope.IsOver; round++)
         {
-            scope.Whole.DropAnswers();
+            scope.Whole.Answers.NoteDropped();
             GeoResult<TransactionResult>? result;
             if (await WriteTurn.AwaitChildrenAsync(core, scope, body.Plan.Writes) is { } unlocked)
             {
@@ -113,7 +113,7 @@ internal sealed partial class TransactionCoordinator(
             }
 
             core.Host.Metrics?.Retried("transaction");
-            scope.AddRetry();
+            scope.Whole.Statistics.AddRetry();
             await core.BackOffAsync(scope, round);
         }
 
@@ -244,7 +244,7 @@ internal sealed partial class TransactionCoordinator(
 
     private async Task<GeoResult<TransactionResult>?> ReadFirstAsync(HlcTimestamp from)
     {
-        var hopsBefore = scope.Hops;
+        var hopsBefore = scope.Cost.Hops;
         var read = await body.LoadReadOnlyRowsAsync(scope, from);
         if (read.Error is { } error)
         {
@@ -282,13 +282,13 @@ internal sealed partial class TransactionCoordinator(
 
         var hasParents = parents.Holds;
         var at = hasParents ? read.At : HlcTimestamp.Later(read.At, body.References!.SeenFrom);
-        var (hopsAfterReads, attempt) = (scope.Hops, Begin(_intents));
+        var (hopsAfterReads, attempt) = (scope.Cost.Hops, Begin(_intents));
         if (!await attempt.WriteIntentsAsync(at, mayMove: false, stages: !body.IsStrict && hasParents && MayStage))
         {
             return await EndFailedAttemptAsync(attempt);
         }
 
-        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.References is null && MayStage;
+        var areBothFar = hopsAfterReads > hopsBefore && scope.Cost.Hops > hopsAfterReads && body.References is null && MayStage;
         if (areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
             && MixedGoals.Of(core.View, [.. body.Plan.Keys, .. body.ReadOnlyKeys]) is null)

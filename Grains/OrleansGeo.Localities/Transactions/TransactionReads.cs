@@ -29,7 +29,7 @@ internal sealed class TransactionReads(GatewayServices core)
         var upTo = HlcTimestamp.Max;
         for (var round = 0; round < (isStrict ? StrictRoundsMax : RoundsMax) && !scope.IsOver; round++)
         {
-            scope.Whole.DropAnswers();
+            scope.Whole.Answers.NoteDropped();
             var read = await ReadRangesAsync(scope, keys, at, _ => upTo);
             if (read.Error is { } failed)
             {
@@ -94,7 +94,7 @@ internal sealed class TransactionReads(GatewayServices core)
                 return;
             }
 
-            if (scope.Tables is { HasExpiry: true })
+            if (scope.Schema.Tables is { HasExpiry: true })
             {
                 missed = HlcTimestamp.Later(missed, ExpiredRows.FindMissedExpiry(scope, read, UpTo(part)));
             }
@@ -215,7 +215,7 @@ internal sealed class TransactionReads(GatewayServices core)
         var found = new Dictionary<Key, FoundValue>();
         CallEnd? unexpected = null;
         var past = scope.Fork();
-        past.Tables = null;
+        past.Schema.Tables = null;
         var error = await KeysByRange.AskAsync(core, past, keys, part => new RangeOperation.Get(part.Of(keys), at), Take, readsRows: true);
         past.Finish();
         scope.Join([past]);

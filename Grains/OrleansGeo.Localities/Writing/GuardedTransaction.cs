@@ -17,10 +17,10 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
 
     /// <summary>The checks of the commit.</summary>
     public IEnumerable<KeyCheck> Checks =>
-        State.Rows.OrderBy(static row => row.Key).Select(static row => KeyCheck.AsFound(row.Key, row.Value.Version));
+        State.Reads.Rows.OrderBy(static row => row.Key).Select(static row => KeyCheck.AsFound(row.Key, row.Value.Version));
 
     /// <summary>Lets the commit require that a stored key is as it was found. If it was not read, it must be absent.</summary>
-    public void Guard(Key place, TableInfo table, ImmutableArray<Datum> row, FoundValue? found) => State.AddRow(
+    public void Guard(Key place, TableInfo table, ImmutableArray<Datum> row, FoundValue? found) => State.Reads.AddRow(
         place, new(table.Spec.Name, row, found?.Version ?? HlcTimestamp.Zero) { IsGuard = true }, found?.Value);
 
     /// <summary>Does the same for the index entries that a step needs, and applies its entries.</summary>
@@ -38,9 +38,9 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
     public async Task<(bool IsDone, ForeignKeyFault? Fault)> EnforceAsync(
         GatewayServices core, TransactionReads transactionReads, RowReads rowReads, RequestState scope)
     {
-        Key[] guards = [.. State.Rows.Keys.Order()];
+        Key[] guards = [.. State.Reads.Rows.Keys.Order()];
         var enforcer = new ForeignKeyEnforcer(core, transactionReads, rowReads);
-        var caller = scope.Region ?? core.Host.Self.Region;
+        var caller = scope.Options.Region ?? core.Host.Self.Region;
         var fault = await (Triggered is null
             ? enforcer.EnforceAsync(scope, State, caller)
             : enforcer.WriteWithTriggersAsync(scope, State, Triggered, caller));
@@ -63,7 +63,7 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
             (var now, error) = await new OpenReads(core, transactionReads).ReadStoredAsync(scope, State, guards);
             if (now is not null)
             {
-                return (false, Array.TrueForAll(guards, key => now[key].Version == State.Rows[key].Version) ? fault : null);
+                return (false, Array.TrueForAll(guards, key => now[key].Version == State.Reads.Rows[key].Version) ? fault : null);
             }
         }
 

@@ -109,7 +109,7 @@ internal sealed partial class PlannedRequests(
 
     private static void RelyOnSchema(RequestState scope, PlannedRequest request)
     {
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         foreach (var table in request.Tables)
         {
             scope.AddTable(table);
@@ -139,7 +139,7 @@ internal sealed partial class PlannedRequests(
     {
         // The tables may have changed since, so do not check their schema versions. Any replica that has resolved the timestamp can answer,
         // so one in this region is enough.
-        scope.Tables = null;
+        scope.Schema.Tables = null;
         var pin = new FixedReadTimestamp(at, LocalOnly: false, "strong", 0, core.Host.Clock.WallMillis);
         var (all, _) = await rows.ReadPinnedAsync(scope, places, pin);
         if (all is not null)
@@ -167,7 +167,7 @@ internal sealed partial class PlannedRequests(
         RequestState scope, PlannedRequest request, RequestName? name, Key? rehomed, bool isFirst,
         IReadOnlyDictionary<Key, RequestName>? carried = null)
     {
-        var origin = request.OriginOf(core.Host.Self.Region, scope.Region, isNamed: name is not null || carried is not null);
+        var origin = request.OriginOf(core.Host.Self.Region, scope.Options.Region, isNamed: name is not null || carried is not null);
         origin = origin with { FiresTriggers = request.HasTriggers && rehomed is null && !scope.Options.SkipsTriggers };
         var (found, latest, at, error, plan) = await FindAsync(scope, request, origin, isFirst && !origin.FiresTriggers);
         if (found is null)
@@ -177,7 +177,7 @@ internal sealed partial class PlannedRequests(
 
         // A strict read whose rows others keep changing has to lock them, and reads them then.
         var isOnlyRead = request.IsRead && (isFirst || !request.IsStrict);
-        var hasExpiry = scope.Tables is { HasExpiry: true };
+        var hasExpiry = scope.Schema.Tables is { HasExpiry: true };
         if (isOnlyRead)
         {
             found = WithoutExpired(scope, request, found, at);
@@ -246,13 +246,13 @@ internal sealed partial class PlannedRequests(
     {
         var (request, state) = (plan.Request, plan.Transaction.State);
         var forRanges = isContended && !request.TouchesReferences && !request.HasTriggers ? plan.FindRowsForRanges() : null;
-        var expiresAt = scope.Tables is { HasExpiry: true } ? FirstExpiry(scope.Tables, found.All!) : HlcTimestamp.Max;
+        var expiresAt = scope.Schema.Tables is { HasExpiry: true } ? FirstExpiry(scope.Schema.Tables, found.All!) : HlcTimestamp.Max;
         anchor = PlantedBug.Is(BugAnchorFollowsRow) ? null : anchor;
         var body = await core.RunAsync(state.Writes.Count > GeoLimits.TransactionStepsMax, () =>
             new GuardedBody(core, transactionReads, plan.ToCommit(anchor, forRanges, carried), found.Latest, found.At, state)
             {
                 IsStrict = request.IsStrict,
-                ExpiresAt = state.ExpiresAt < expiresAt ? state.ExpiresAt : expiresAt,
+                ExpiresAt = state.Reads.ExpiresAt < expiresAt ? state.Reads.ExpiresAt : expiresAt,
             });
         if (carried is not null && !Domicile.IsOne(core, body.Plan.Keys))
         {
@@ -307,9 +307,9 @@ internal sealed partial class PlannedRequests(
         var isStrict = request.IsRead && request.IsStrict && isFirst;
 
         // A read of a global table stays in its region only at wall time. The expiry of its rows must not cost it that.
-        var now = request.IsRead && scope.Tables is { HasExpiry: true }
+        var now = request.IsRead && scope.Schema.Tables is { HasExpiry: true }
             ? core.TimeToRead(request.Rows.SelectMany(static row => row.Places)) : core.Host.Clock;
-        var from = HlcTimestamp.Later(now, scope.Session);
+        var from = HlcTimestamp.Later(now, scope.Whole.Session);
         var (found, readAt) = (new Dictionary<Key, FoundValue>(), from);
         RowLocations[] sought = [.. request.Rows.Where(row => row.HasSeveralPlaces && !request.IsNew(row, origin))];
         Key[] likely = [.. await rows.Regional.FindLikelyPlacesAsync(scope, sought)];

@@ -34,7 +34,7 @@ internal sealed class RequestPlan
     public RangeOutcome.Refused? Refusal { get; }
 
     /// <summary>The stored keys of the request's rows before and after the writes. No other region has to be asked for them.</summary>
-    public IEnumerable<Key> StoredKeys => Request.Rows.SelectMany(static row => row.Places).Where(Transaction.State.Rows.ContainsKey);
+    public IEnumerable<Key> StoredKeys => Request.Rows.SelectMany(static row => row.Places).Where(Transaction.State.Reads.Rows.ContainsKey);
 
     /// <summary>
     /// Returns the index entries that must still be read, with the other keys that are not written, so that all are valid at one moment.
@@ -43,7 +43,7 @@ internal sealed class RequestPlan
     public IEnumerable<Key> EntriesToRead(bool isFirst)
     {
         var unknown = _needed.Where(entry => !(isFirst && entry.MayBeAssumed) && !_found.ContainsKey(entry.Key));
-        var unwritten = Transaction.State.Rows.Keys.Where(key => key != _origin.Anchor && !Transaction.State.Writes.ContainsKey(key));
+        var unwritten = Transaction.State.Reads.Rows.Keys.Where(key => key != _origin.Anchor && !Transaction.State.Writes.ContainsKey(key));
         return Refusal is null && unknown.Any() ? unknown.Select(static entry => entry.Key).Union(unwritten.Order()) : [];
     }
 

@@ -55,7 +55,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
             yield return new(check.Entry, check.Table, check.Row, check.IsWritten) { IsElsewhere = !check.IsWritten };
         }
 
-        foreach (var (entry, left) in _entries.Writes.Where(one => transaction.Spans.Contains(one.Key)))
+        foreach (var (entry, left) in _entries.Writes.Where(one => transaction.Reads.Spans.Contains(one.Key)))
         {
             yield return new(entry, left.Table, left.Row, MayBeAssumed: false);
         }
@@ -85,7 +85,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         {
             foreach (var place in write.Row.Places)
             {
-                transaction.Statement?.NoteWritten(place);
+                transaction.Reads.Statement?.NoteWritten(place);
             }
         }
 
@@ -162,12 +162,12 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         {
             transaction.Writes = transaction.Writes.With(
                 entry, new(left.Table, left.Row, left.Value, transaction.Writes.NextOrder) { IsEntry = true });
-            transaction.Statement?.NoteWritten(entry);
+            transaction.Reads.Statement?.NoteWritten(entry);
         }
 
         return null;
 
-        FoundValue Seen(Key entry) => transaction.Seen(found.GetValueOrDefault(entry) ?? new(entry, HlcTimestamp.Zero, null));
+        FoundValue Seen(Key entry) => transaction.Writes.Seen(found.GetValueOrDefault(entry) ?? new(entry, HlcTimestamp.Zero, null));
     }
 
     private WriteFault? ApplyRow(int position, IReadOnlyDictionary<Key, FoundValue> found, string caller)
@@ -176,7 +176,7 @@ internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writ
         var (row, write, _) = step;
         var here = TransactionRowLocator.Seen(transaction, row, found);
         var place = here?.Key ?? step.NewPlace(caller);
-        var version = transaction.Rows.GetValueOrDefault(place) is { IsExpired: false } read ? read.Version : HlcTimestamp.Zero;
+        var version = transaction.Reads.Rows.GetValueOrDefault(place) is { IsExpired: false } read ? read.Version : HlcTimestamp.Zero;
         var (after, reason) = (default(byte[]), WriteRules.Refuses(write, here is not null, version));
         if (reason is null)
         {

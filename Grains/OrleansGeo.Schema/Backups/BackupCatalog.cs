@@ -204,7 +204,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
             end => error ??= end.Outcome is RangeOutcome.TooOld ? CatalogReader.Unexpected(end.Outcome) : null);
         foreach (var table in error is null ? [] : chosen)
         {
-            scope.SetSubject(core.View.TableOf(table.Id)?.Info ?? table);
+            scope.Whole.SetSubject(core.View.TableOf(table.Id)?.Info ?? table);
         }
 
         return (error is null ? schema : null, error);

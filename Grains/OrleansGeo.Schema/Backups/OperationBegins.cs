@@ -36,7 +36,7 @@ internal sealed class OperationBegins(GatewayServices core, CatalogReader reader
             }
 
             // An earlier decision may have used older versions of the tables.
-            scope.Tables = null;
+            scope.Schema.Tables = null;
             var view = core.View;
             (var planned, error) = await plan(id, reserved.Count > 0 ? reserved.First : CatalogChanges.NextId(before!));
             if (planned is null)

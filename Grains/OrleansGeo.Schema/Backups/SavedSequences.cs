@@ -41,7 +41,7 @@ internal sealed class SavedSequences(GatewayServices core)
         var errors = await scope.InParallelAsync(PlantedBug.Is(BugBeginsAgain) ? [] : values, (part, value) =>
         {
             var table = tables[value.Table];
-            part.Tables = null;
+            part.Schema.Tables = null;
             part.AddTable(table);
             return new SequenceCounter(core, table, table.ColumnIds.IndexOf(value.Column))
                 .SetAsync(part, value.Next, onlyIfUnused: true, value.IsUncalled);
@@ -56,7 +56,7 @@ internal sealed class SavedSequences(GatewayServices core)
 
     private async Task<(SavedSequence Value, GeoError? Error)> ReadAsync(RequestState scope, TableInfo table, int position, HlcTimestamp at)
     {
-        scope.Tables = null;
+        scope.Schema.Tables = null;
         scope.AddTable(core.View.TableOf(table.Id)?.Info ?? table);
         var counter = new SequenceCounter(core, table, position);
         var (then, now) = (await counter.ReadAsync(scope, at), await counter.ReadAsync(scope, null));

@@ -27,7 +27,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
 
         var anchor = SystemKeys.Database(spec.Name);
         var body = Hash('D', OldRecords.HashInputOf(spec));
-        var end = await commit.RunAsync(scope, new(spec.Name, anchor, scope.IdempotencyKey, body), [anchor, SystemKeys.NextId], found =>
+        var request = new CatalogRequest(spec.Name, anchor, scope.Options.IdempotencyKey, body);
+        var end = await commit.RunAsync(scope, request, [anchor, SystemKeys.NextId], found =>
         {
             if (found[0].Value is not null)
             {
@@ -52,7 +53,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         var body = RequestIds.Hash($"create table {database} {Describe(spec)}");
         Key[] keys = [anchor, SystemKeys.Database(database), SystemKeys.NextId, SystemKeys.FormerTableName(database, spec.Name)];
         var end = await commit.RunAsync(
-            scope, new(database, anchor, scope.IdempotencyKey, body), keys, found => PlanTableAsync(scope, database, spec, found));
+            scope, new(database, anchor, scope.Options.IdempotencyKey, body), keys, found => PlanTableAsync(scope, database, spec, found));
         if (end.Error is { } failed)
         {
             return scope.Fail<TableInfo>(failed);
@@ -83,7 +84,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         var added = change.AddColumns.IsDefault ? [] : change.AddColumns;
         var names = RequestIds.Names(name.Database, name.Table);
         var body = RequestIds.Hash($"change table {names} {string.Join(';', added.Select(Describe))}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor], async found =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.Options.IdempotencyKey, body), [anchor], async found =>
         {
             if (found[0].Value is not { } bytes)
             {
@@ -92,7 +93,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
 
             var table = SystemRecords.DecodeTable(bytes, found[0].Version);
             var changed = table.Info;
-            var inputs = new DefaultInputs(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, 0);
+            var inputs = new DefaultInputs(core.Host.WallTime, scope.Options.Region ?? core.Host.Self.Region, 0);
             return (UnfinishedTables.Check(name) ?? RowlessObjects.CheckIsTable(changed.Spec)
                 ?? TableEdits.TryAddColumns(change, inputs, ref changed)
                 ?? await DefinitionErrors.CheckVersionAsync(core, scope, changed.Spec)) is { } invalid
@@ -112,7 +113,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     {
         var (anchor, owner) = (SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database));
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {RequestIds.Names(name.Database, name.Table)}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor, owner], async found =>
+        var request = new CatalogRequest(name.Database, anchor, scope.Options.IdempotencyKey, body);
+        var end = await commit.RunAsync(scope, request, [anchor, owner], async found =>
         {
             if (found[0].Value is not { } bytes || AdvisoryTable.IsName(name.Table) || TemporaryNames.IsTable(name.Table)
                 || !MayDrop(scope, SystemRecords.DecodeTable(bytes, found[0].Version).Info.Id))

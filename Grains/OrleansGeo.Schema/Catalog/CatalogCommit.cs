@@ -81,8 +81,9 @@ internal sealed class CatalogCommit(GatewayServices core)
     public Task<CatalogEnd> BeginOperationAsync(
         RequestState scope, string database, string content, Func<string, Task<(CatalogPlan? Plan, GeoError? Error)>> decide)
     {
-        var id = OperationRecords.NewId(core, database, scope.IdempotencyKey);
-        return RunAsync(scope, new(database, SystemKeys.Operation(id), scope.IdempotencyKey, RequestIds.Hash(content)), () => decide(id));
+        var key = scope.Options.IdempotencyKey;
+        var id = OperationRecords.NewId(core, database, key);
+        return RunAsync(scope, new(database, SystemKeys.Operation(id), key, RequestIds.Hash(content)), () => decide(id));
     }
 
     /// <summary>

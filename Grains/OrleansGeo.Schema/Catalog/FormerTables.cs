@@ -83,7 +83,7 @@ internal sealed class FormerTables(GatewayServices core)
     private async Task<GeoError?> CloseOneAsync(RequestState scope, TableInfo dropped)
     {
         var closed = DroppedTables.IsKeptName(dropped.Spec.Name) ? dropped : DroppedTables.Kept(dropped);
-        scope.ForgetTables();
+        scope.Schema.ForgetTables();
         for (var round = 0; core.View.Dropped.ContainsKey(dropped.Id); round++)
         {
             var error = await SchemaFences.FenceAsync(core, scope, closed, OpenSpansOf(closed), closed.MinSchemaVersion);

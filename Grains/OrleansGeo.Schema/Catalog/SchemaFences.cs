@@ -51,7 +51,7 @@ internal sealed class SchemaFences(GatewayServices core)
             await part.InParallelAsync(some, RaiseAsync);
         }
 
-        scope.AddHops(part.Path);
+        scope.Cost.AddHops(part.Cost.Path);
     }
 
     /// <summary>Returns the highest minimum version that a range of the table enforces, or why it is not known.</summary>
@@ -94,7 +94,7 @@ internal sealed class SchemaFences(GatewayServices core)
 
         var part = scope.Fork(time);
         var used = await core.TableUsers.AwaitNoneAsync(part, [new(table.Id, table.MinSchemaVersion)], holder: null);
-        scope.AddHops(part.Path);
+        scope.Cost.AddHops(part.Cost.Path);
         return used;
     }
 

@@ -154,7 +154,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             }
             else
             {
-                _provenLeases[range.Id] = (part.ServedBy, core.Host.Time.GetTimestamp());
+                _provenLeases[range.Id] = (part.Cost.ServedBy, core.Host.Time.GetTimestamp());
             }
         }
 
@@ -217,7 +217,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         {
             // The transfer takes a round trip or two. The node that answers a strong read is the leader now.
             var read = await core.AskAsync(scope, range.Span.Start, new RangeOperation.Get([], null));
-            if (read.Outcome is RangeOutcome.Found && (scope.ServedBy == target.Id || round >= TransferRoundsMax))
+            if (read.Outcome is RangeOutcome.Found && (scope.Cost.ServedBy == target.Id || round >= TransferRoundsMax))
             {
                 return scope.Ok(Describe(Newest(range)));
             }

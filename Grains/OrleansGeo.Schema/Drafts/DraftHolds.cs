@@ -42,7 +42,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         {
             var (wanted, part) = (count + Math.Min(2 * taken, IdsMax), core.Host.NewRequest(s_writeTimeout));
             (next, var error) = await CatalogChanges.AllocateIdsAsync(part, services.Commit, wanted);
-            scope.AddHops(part.Path);
+            scope.Cost.AddHops(part.Cost.Path);
             if (error is not null)
             {
                 return (0, error.Kind == GeoErrorKind.OutcomeUnknown ? GatewayServices.Deadline("no ids were assigned in time") : error);
@@ -137,7 +137,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
             var part = core.Host.NewRequest(s_writeTimeout);
             KeyWrite own = new(WriteKind.Put, SystemKeys.Draft(draft.Record.Id), (record ?? draft.Record).Encode(), unchanged);
             var end = await services.Commit.WriteOnceAsync(part, [own, .. plan.Writes]);
-            scope.AddHops(part.Path);
+            scope.Cost.AddHops(part.Cost.Path);
             if (end.Outcome is not RangeOutcome.Refused refused)
             {
                 return await EndWriteAsync(part, end);
@@ -186,10 +186,10 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     {
         TableInfo[] closed = [.. tables.Select(id => draft.Usable(draft.HoldOf(id)!.Before!))];
         var part = scope.Fork(s_fenceTimeout);
-        (part.Tables, part.ReliesOnSchema) = (new(), true);
+        part.Schema.RelyOn(new());
         Array.ForEach(closed, part.AddTable);
         var latest = await services.Tests.LatestAsync(part, closed);
-        scope.AddHops(part.Path);
+        scope.Cost.AddHops(part.Cost.Path);
         draft.SettledAt = HlcTimestamp.Later(draft.SettledAt, latest ?? HlcTimestamp.Zero);
         return latest is null ? DraftServices.Unfinished(part, "the earlier writes of a table did not end") : null;
     }
@@ -287,7 +287,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     private async Task<GeoError?> EnforceOneAsync(RequestState scope, TableFence fence)
     {
         var table = draft.HoldOf(fence.Table)!.Before!;
-        scope.ForgetTables();
+        scope.Schema.ForgetTables();
         for (var round = 0; !PlantedBug.Is(BugSkipsFence); round++)
         {
             var error = await services.Fences.EnforceAsync(scope, table, fence.Fence);

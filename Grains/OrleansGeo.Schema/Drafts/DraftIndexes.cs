@@ -85,7 +85,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         for (var round = 0; !MustStop(); round++)
         {
             var part = core.Host.NewRequest(s_stepTimeout);
-            part.ReliesOnSchema = true;
+            part.Schema.IsReliedOn = true;
             part.AddTable(table);
             draft.Holder.AwaitedWork = part;
             var filled = await backfill.FillAsync(part, table, index, job, MustStop);
@@ -99,7 +99,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
                     return job.Failure is null ? null : DraftServices.Violation(job.FailureState(), job.Failure);
                 }
             }
-            else if (part.LastError is { Kind: GeoErrorKind.StorageFull }
+            else if (part.Whole.LastError is { Kind: GeoErrorKind.StorageFull }
                 || core.Host.Time.GetElapsedTime(failingSince ??= core.Host.Time.GetTimestamp()) > s_stallMax)
             {
                 return DraftServices.Unfinished(part, $"the index {index.Spec.Name} could not be built");
@@ -119,7 +119,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
     {
         var (rows, transaction) = (PlantedBug.Is(BugSkipsOwnRows) ? [] : draft.RowsWrittenTo(table), draft.Transaction);
         var writer = new OpenWriter(core, services.Reads, services.Rows.Reads);
-        scope.UseTablesOf(transaction);
+        scope.Schema.UseTablesOf(transaction);
         var error = rows.Length == 0 ? null : await services.MoveTimestampAsync(scope, draft, draft.SettledAt);
         foreach (var some in rows.Chunk(RowsPerStep).TakeWhile(_ => error is null))
         {

@@ -52,7 +52,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     {
         var scope = core.Host.NewRequest(caller.Remaining / 2 < s_timeout ? caller.Remaining / 2 : s_timeout);
         await EndAsync(scope, id, rowsAt);
-        caller.AddHops(scope.Path);
+        caller.Cost.AddHops(scope.Cost.Path);
     }
 
     private async Task EndAsync(RequestState scope, string id, HlcTimestamp? committedAt)
@@ -77,7 +77,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     private async Task<(bool IsKnown, HlcTimestamp? RowsAt)> DecideAsync(RequestState scope, DraftRecord draft)
     {
         var (table, anchor) = (core.View.TableOf(draft.AnchorTable)!.Info, AnchorOf(draft));
-        (scope.Tables, scope.ReliesOnSchema) = (new(), true);
+        scope.Schema.RelyOn(new());
         scope.AddTable(table with { Hold = null, SchemaVersion = Math.Max(table.SchemaVersion, table.Hold!.Fence) });
         var end = await core.AskAsync(
             scope, anchor,
@@ -107,7 +107,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
 
         var announcing = scope.Fork(s_announceTimeout);
         await commit.AwaitEverywhereAsync(announcing, written.Index);
-        scope.AddHops(announcing.Path);
+        scope.Cost.AddHops(announcing.Cost.Path);
         return await core.AwaitViewAsync(scope, written.Index) is null;
     }
 

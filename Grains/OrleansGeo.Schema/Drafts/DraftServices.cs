@@ -38,7 +38,7 @@ internal sealed class DraftServices
     public static GeoError Violation(string state, string detail) => DefinitionErrors.Of(state, ViolationCode, detail, "sql");
 
     /// <summary>Returns the error for work that has failed. Its writes belong to the draft, so their outcome does not matter.</summary>
-    public static GeoError Unfinished(RequestState scope, string what) => Unfinished(scope.LastError, what);
+    public static GeoError Unfinished(RequestState scope, string what) => Unfinished(scope.Whole.LastError, what);
 
     /// <summary>Does the same for the error of the last call, or null.</summary>
     public static GeoError Unfinished(GeoError? last, string what) => last switch
@@ -51,7 +51,7 @@ internal sealed class DraftServices
     public static RequestState Step(RequestState scope)
     {
         var step = scope.Fork(s_stallMax);
-        step.ForgetTables();
+        step.Schema.ForgetTables();
         return step;
     }
 

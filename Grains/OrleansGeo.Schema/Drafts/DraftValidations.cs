@@ -66,7 +66,7 @@ internal sealed class DraftValidations(GatewayServices core, DraftServices servi
     private RequestState ScopeOf(RequestState scope, RowWork.TestRows work)
     {
         var part = scope.Fork();
-        (part.Tables, part.ReliesOnSchema) = (new(), true);
+        part.Schema.RelyOn(new());
         foreach (var table in work.Tables)
         {
             part.AddTable(draft.Usable(table));
@@ -123,7 +123,7 @@ internal sealed class DraftValidations(GatewayServices core, DraftServices servi
             }
         }
 
-        scope.UseTablesOf(draft.Transaction);
+        scope.Schema.UseTablesOf(draft.Transaction);
         scope.AddTable(table);
         return await services.MoveTimestampAsync(scope, draft, core.Host.Clock)
             ?? await new ForeignKeyEnforcer(core, services.Rows.TransactionReads, services.Rows.Reads) { SkipsTriggers = true }

@@ -115,10 +115,10 @@ internal sealed class RowDeletionJob(
         RequestState scope, OperationRecord operation, JobState job, TableInfo table, RowDeletionState state)
     {
         scope.AddTable(table);
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         if (!table.Referrers.IsEmpty)
         {
-            scope.SetRemaining(s_cascadeTimeout);
+            scope.Deadline.SetRemaining(s_cascadeTimeout);
         }
 
         var (throttle, deleted, error) = (new JobThrottle(core), 0L, default(GeoError));

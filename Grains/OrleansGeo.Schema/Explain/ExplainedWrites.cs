@@ -22,7 +22,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
             planned = await PlanAsync(scope, ranges, table, write, isNamed, LastKnownRows.Current);
         }
 
-        return isNamed ? WithLookups(ranges, EarlierRequest.Of(table, write, [.. s_id], scope.Region), planned) : planned;
+        return isNamed ? WithLookups(ranges, EarlierRequest.Of(table, write, [.. s_id], scope.Options.Region), planned) : planned;
     }
 
     /// <summary>Plans a transaction whose tables all exist.</summary>
@@ -36,7 +36,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         }
 
         return isNamed && !request.Writes.IsEmpty
-            ? WithLookups(ranges, EarlierRequest.Of(request, tables, [.. s_id], scope.Region), planned)
+            ? WithLookups(ranges, EarlierRequest.Of(request, tables, [.. s_id], scope.Options.Region), planned)
             : planned;
     }
 
@@ -65,7 +65,8 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
             return new(ranges.Write([mapped.Key]));
         }
 
-        if (SingleRegionFastPath.TryPlan(table, write, s_id, (core.Host.Self.Region, scope.Region), isNamed, out var first) is { } refused)
+        var origin = (core.Host.Self.Region, scope.Options.Region);
+        if (SingleRegionFastPath.TryPlan(table, write, s_id, origin, isNamed, out var first) is { } refused)
         {
             return Planned.Refused(refused);
         }
@@ -102,7 +103,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
     {
         if (PlannedRequest.IsFor(request, tables))
         {
-            var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
+            var region = scope.Options.Region ?? (isNamed ? null : core.Host.Self.Region);
             if (PlannedRequest.TryMap(request, tables, s_id, region, out var rows) is { } refused)
             {
                 return Planned.Refused(refused);
@@ -129,7 +130,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         RequestState scope, ExplainedRanges ranges, PlannedRequest request, Dictionary<Key, FoundValue> found, bool isNamed)
     {
         var near = core.Host.Self.Region;
-        var origin = request.OriginOf(near, scope.Region, isNamed);
+        var origin = request.OriginOf(near, scope.Options.Region, isNamed);
         var sought = request.Rows.Where(row => row.HasSeveralPlaces && !request.IsNew(row, origin));
         Key[] likely = [.. sought.Select(row => row.FoundIn(found)?.Key ?? row.In(near)).OfType<Key>()];
         var plan = new RequestPlan(request, found, origin);

@@ -77,7 +77,7 @@ internal sealed class Explanations(
         var planned = await rest;
         return planned.Work is not { } work ? planned : planned with
         {
-            Work = core.Defaults.UsedKeys(rows, isNamed, scope.Region).Reverse().Aggregate(work, (later, used) =>
+            Work = core.Defaults.UsedKeys(rows, isNamed, scope.Options.Region).Reverse().Aggregate(work, (later, used) =>
                 RequestWork.Then(used.AreWritten ? ranges.Write(used.Keys) : ranges.ReadAtLeaseholder(used.Keys), later)),
         };
     }

@@ -62,7 +62,7 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
 
         if (core.View.Operations.GetValueOrDefault(operation.Id)?.Version == operation.Version)
         {
-            var error = scope.LastError?.Detail;
+            var error = scope.Whole.LastError?.Detail;
             await _obstacles.RecordAsync(operation.Id, error != operation.Job?.Waits ? error : null);
         }
 

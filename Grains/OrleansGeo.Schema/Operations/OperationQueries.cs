@@ -35,7 +35,8 @@ internal sealed class OperationQueries(GatewayServices core, CatalogCommit commi
     {
         var anchor = SystemKeys.Operation(id);
         var body = RequestIds.Hash($"{command} operation {id}");
-        return AnswerAsync(scope, commit.RunAsync(scope, new(string.Empty, anchor, scope.IdempotencyKey, body), [anchor], async found =>
+        var request = new CatalogRequest(string.Empty, anchor, scope.Options.IdempotencyKey, body);
+        return AnswerAsync(scope, commit.RunAsync(scope, request, [anchor], async found =>
         {
             if (found[0].Value is not { } bytes)
             {

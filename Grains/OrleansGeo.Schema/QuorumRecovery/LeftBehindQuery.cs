@@ -70,7 +70,7 @@ internal sealed class LeftBehindQuery(GatewayServices core, OperationQueries ope
         {
             if (await answer is { Outcome: RangeOutcome.Scanned { Rows: var rows }, Path: var path })
             {
-                scope.AddHops(path);
+                scope.Cost.AddHops(path);
                 isAnswered = true;
                 found.AddRange(rows.Select(row => (node, row)));
                 end = rows is [.., var last] && (end is null || Compare(last, end) < 0) ? last : end;

@@ -40,7 +40,7 @@ internal sealed class ClusterServices
         handlers.Add("restart-permit", (RequestState scope, ChangeRestartPermit request) =>
             restarts.ChangeAsync(scope, request.Node, request.IsWanted));
         handlers.Add("explain", (RequestState scope, Requests.Explain request) =>
-            explanations.ExplainAsync(scope, request.Request, scope.IdempotencyKey is not null));
+            explanations.ExplainAsync(scope, request.Request, scope.Options.IdempotencyKey is not null));
         SlowRequests = new(core.Host);
         AddReports(handlers, new(core, cluster, SlowRequests, operations.Differences.All), new(core));
     }

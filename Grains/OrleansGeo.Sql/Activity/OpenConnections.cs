@@ -88,7 +88,7 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
             core.Host.StartShared(this, static self => self.WatchAsync());
         }
 
-        scope.Origin = scope.Origin with { Pid = pid };
+        scope.Whole.Origin = scope.Whole.Origin with { Pid = pid };
         return _byPid[pid] = connection;
     }
 

@@ -29,7 +29,7 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
 
     public async Task<SqlValue> OwnPidAsync()
     {
-        var origin = _run.Scope.Origin;
+        var origin = _run.Scope.Whole.Origin;
         if (origin.IsConnection)
         {
             return SqlValue.Int64(origin.Pid);
@@ -81,7 +81,7 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
     private async Task<bool> SignalAsync(SessionReport session, bool terminates)
     {
         var (source, name) = (await FindSourceAsync(), new EndSession(session.Database, session.Pid, terminates).Audited!.Value);
-        var isOwn = session.Origin == _run.Scope.Origin.Session || (session.Key is { } key && key == source?.Key);
+        var isOwn = session.Origin == _run.Scope.Whole.Origin.Session || (session.Key is { } key && key == source?.Key);
         if (!isOwn && !Has(_run, RightLevel.Admin, session.Database) && !PlantedBug.Is(BugEndsWithoutRight))
         {
             Audit(StoreRight.RefusalCode);
@@ -100,7 +100,7 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
     // The statement may run on another node than its session, and only that one knows the client.
     private async Task<RequestSource?> FindSourceAsync()
     {
-        if (WorkOrigin.NodeOf(_run.Scope.Origin.Pid) == _run.Core.Host.Self.Id.Value)
+        if (WorkOrigin.NodeOf(_run.Scope.Whole.Origin.Pid) == _run.Core.Host.Self.Id.Value)
         {
             return _run.Scope.Options.Source;
         }
@@ -109,7 +109,7 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
         return new(own.Key, own.Address is null ? null : IPAddress.Parse(own.Address), null, null);
     }
 
-    private async Task<SessionReport> FindOwnAsync() => _own ??= await _queries.FindAsync(_run.Scope.Origin)
+    private async Task<SessionReport> FindOwnAsync() => _own ??= await _queries.FindAsync(_run.Scope.Whole.Origin)
         ?? throw new StoreFailedException(GatewayServices.Deadline("the node of this session did not answer in time"));
 
     private async Task<bool> AwaitEndAsync(SessionReport session, long timeoutMs)

@@ -72,7 +72,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
         // A tool for migrations waits for as long as the migration of another takes.
         var mayWaitLong = calls && isHere && !commitsWrites
             && run.Queries[0].Part.Statements[0] is QueryStatement { Query: SelectSyntax { From: null } };
-        scope.SetRemaining(mayWaitLong ? DefinitionRunner.TimeMax : remaining);
+        scope.Deadline.SetRemaining(mayWaitLong ? DefinitionRunner.TimeMax : remaining);
         var claim = session.BeginStatement(calls ? state.BeginAdvisoryStatement() : 0);
         QueryOutcomes outcomes = new([], BlockErrors.CommitUnknown);
         try
@@ -88,7 +88,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
                 session.DelayReleases(mayHaveDraft ? EndDraftsAsync(session.Id) : Task.CompletedTask);
             }
 
-            scope.SetRemaining(mayWaitLong ? remaining : scope.Remaining);
+            scope.Deadline.SetRemaining(mayWaitLong ? remaining : scope.Remaining);
             if (outcomes is { Restart: not null, Results.IsEmpty: true })
             {
                 session.TakeBackStatement();

@@ -69,7 +69,7 @@ internal sealed class AdvisoryClient : IDisposable
     /// <exception cref="StoreFailedException">The call has failed, or may not wait any longer.</exception>
     public async Task<bool> CallAsync(RequestState scope, AdvisoryCall call, TimeSpan? waitMax = null)
     {
-        (HasCalled, Holder.Origin) = (true, scope.Origin);
+        (HasCalled, Holder.Origin) = (true, scope.Whole.Origin);
         call = call with { Part = _part };
         var isDone = true;
         if (call.Wait == AdvisoryWait.None)
@@ -171,8 +171,8 @@ internal sealed class AdvisoryClient : IDisposable
         var timeout = scope.Fork(call.Action == AdvisoryAction.Lock ? s_lockTimeout : s_callTimeout).Remaining;
         var sent = await _core.Host.CallAsync(node, SystemKeys.RangeId, request, timeout, scope.Cancellation);
         var answer = sent.Outcome as RangeOutcome.AdvisoryAnswer;
-        scope.AddHops(sent.Path);
-        scope.AddHops(answer?.Path);
+        scope.Cost.AddHops(sent.Path);
+        scope.Cost.AddHops(answer?.Path);
         return answer ?? new(IsDone: false, scope.IsOver ? SqlErrors.OutOfTime : AdvisoryErrors.Unconfirmed);
     }
 }

@@ -36,7 +36,7 @@ internal static class BlockCommit
     {
         try
         {
-            scope.Draft = block.Draft;
+            scope.Schema.Draft = block.Draft;
             await new DraftRun(sql, block.Draft!).RemoveDroppedKeysAsync(scope);
             return null;
         }
@@ -49,7 +49,7 @@ internal static class BlockCommit
     private static async Task<(HlcTimestamp At, GeoError? Error)> CheckAndCommitAsync(SqlServices sql, OpenBlock block, RequestState scope)
     {
         GeoError? error = null;
-        scope.Draft = block.Draft;
+        scope.Schema.Draft = block.Draft;
         if (!block.State.Writes.Deferred.Pending.IsEmpty)
         {
             (_, error) = await new OpenTransactionRunner(sql, block, scope, s_checkAll).RunAsync(s_checkAllPart);

@@ -150,7 +150,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             return null;
         }
 
-        reader.HasUnlistedReads = true;
+        reader.Reads.HasUnlisted = true;
         return at;
     }
 
@@ -194,7 +194,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     public void NoteRestart()
     {
         _restarts++;
-        block.State.Pinned = _isOfStatement ? _pinned : block.State.Pinned;
+        block.State.FirstReads.Pinned = _isOfStatement ? _pinned : block.State.FirstReads.Pinned;
     }
 
     /// <summary>Lets the commit follow all that the queries have seen.</summary>
@@ -210,11 +210,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <summary>Keeps the reads of a statement that has ended.</summary>
     public void EndStatement()
     {
-        Queries?.Statement = null;
+        Queries?.Reads.Statement = null;
         (HasConflict, _restarts) = (false, 0);
         if (_isOfStatement)
         {
-            (block.State.Pinned, _pinned, _timestamp, _isOfStatement) = (null, null, null, false);
+            (block.State.FirstReads.Pinned, _pinned, _timestamp, _isOfStatement) = (null, null, null, false);
         }
     }
 
@@ -227,7 +227,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             return false;
         }
 
-        block.State.Pinned = _pinned = [];
+        block.State.FirstReads.Pinned = _pinned = [];
         return true;
     }
 
@@ -237,9 +237,9 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         var (isPinned, reader) = (isReadOnly || Queries is not null, Queries ?? block.State);
         (_isTaken, _timestamp) = (true, await sql.Snapshots.TryFindAsync(scope, block.Database, mustBeCheap: !isPinned));
         reader.ReadAt = _timestamp?.At;
-        reader.Pinned = _pinned = isPinned && _timestamp is not null ? [] : null;
+        reader.FirstReads.Pinned = _pinned = isPinned && _timestamp is not null ? [] : null;
         Queries?.ReadAt = HlcTimestamp.Later(
-            Queries.ReadAt ?? HlcTimestamp.Later(sql.Core.Host.Clock, scope.Session), block.Draft?.SettledAt ?? HlcTimestamp.Zero);
+            Queries.ReadAt ?? HlcTimestamp.Later(sql.Core.Host.Clock, scope.Whole.Session), block.Draft?.SettledAt ?? HlcTimestamp.Zero);
     }
 
     private async Task TakeForStatementAsync(RequestState scope)
@@ -247,10 +247,10 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         _isOfStatement = true;
         if (await sql.Snapshots.TryFindAsync(scope, block.Database, mustBeCheap: false) is { } timestamp)
         {
-            scope.UseTablesOf(block.State);
+            scope.Schema.UseTablesOf(block.State);
             var at = HlcTimestamp.Later(timestamp.At, block.State.ReadAt ?? HlcTimestamp.Zero);
             StepErrors.Require(await Reads.MoveTimestampAsync(scope, block.State, at));
-            block.State.Pinned = _pinned = [];
+            block.State.FirstReads.Pinned = _pinned = [];
             _timestamp = timestamp;
         }
     }
@@ -260,8 +260,8 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         var needed = plan.Tables.Where(table => !ReadsNewest(table)).Select(CompleteFrom)
             .Append(HasConflict ? sql.Core.Host.Clock : HlcTimestamp.Zero).Max();
         (queries.Draft, queries.Writes, HasConflict) = (block.State.Draft, block.State.Writes, false);
-        queries.Statement?.ForgetAll();
-        queries.Statement = null;
+        queries.Reads.Statement?.ForgetAll();
+        queries.Reads.Statement = null;
         await MoveQueriesAsync(scope, queries, needed);
         new StatementReads(queries).Begin(forgetsQueries: false);
     }
@@ -273,7 +273,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
 
     private async Task MoveQueriesAsync(RequestState scope, OpenTransaction queries, HlcTimestamp to)
     {
-        scope.UseTablesOf(queries);
+        scope.Schema.UseTablesOf(queries);
         if (to > queries.ReadAt && await Reads.MoveTimestampAsync(scope, queries, to) is { } error)
         {
             // No further run of the statement can help after this conflict.

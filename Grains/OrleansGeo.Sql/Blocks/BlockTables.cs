@@ -67,7 +67,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     /// <summary>Lets the block read those of the tables of a plan that have replaced others after its timestamp.</summary>
     public async Task ReachAsync(PartPlan plan)
     {
-        scope.UseTablesOf(block.State);
+        scope.Schema.UseTablesOf(block.State);
         var newest = plan.Tables.MaxBy(static table => table.FilledAt)!;
         StepErrors.Require(await sql.Drafts.Reads.ReachAsync(scope, block.State, newest));
     }
@@ -145,7 +145,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
             return false;
         }
 
-        scope.UseTablesOf(block.State);
+        scope.Schema.UseTablesOf(block.State);
         if (own.Length > 0 || followsKeys)
         {
             StepErrors.Require(await sql.Drafts.MoveTimestampAsync(scope, draft, draft.SettledAt));

@@ -69,7 +69,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
             return (answer.Results, earlier);
         }
 
-        var count = block.State.Rows.Count + block.State.Spans.All.Count + (earlier?.Rows.Length + earlier?.Spans.Length ?? 0);
+        var count = block.State.Reads.Rows.Count + block.State.Reads.Spans.All.Count + (earlier?.Rows.Length + earlier?.Spans.Length ?? 0);
         if (count > ReadsMax || !await AreValidAtAsync(block.State, remote.ReadAt))
         {
             return null;
@@ -107,7 +107,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         }
 
         // The reads come again after a step that has failed, and that step may have moved the timestamp.
-        scope.UseTablesOf(transaction);
+        scope.Schema.UseTablesOf(transaction);
         if (transaction.ReadAt is { } now && now > reads.At && await new OpenReads(sql.Core, sql.Rows.TransactionReads)
             .RefreshAsync(scope, transaction, new(keys, spans, null), reads.At, now, isNewest: false) is { } error)
         {
@@ -116,12 +116,12 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
 
         foreach (var (key, row) in PlantedBug.Is(BugNotChecked) ? [] : keys.Zip(reads.Rows))
         {
-            transaction.AddRow(key, new(row.Table, RowMapper.KeyOf(key), row.Version));
+            transaction.Reads.AddRow(key, new(row.Table, RowMapper.KeyOf(key), row.Version));
         }
 
         foreach (var span in spans)
         {
-            transaction.AddSpan(span, rows: 0);
+            transaction.Reads.AddSpan(span, rows: 0);
         }
 
         return null;
@@ -141,10 +141,10 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         [.. earlier.Tables.Union(read.Tables.All.Select(static table => new SqlReadTable(table.Id, table.SchemaVersion)))],
         [
             .. earlier.Rows,
-            .. read.Rows.OrderBy(static row => row.Key)
+            .. read.Reads.Rows.OrderBy(static row => row.Key)
                 .Select(static row => new SqlReadRow([.. row.Key.Span], row.Value.Table, row.Value.Version)),
         ],
-        [.. earlier.Spans, .. read.Spans.All.Select(static span => new SqlReadSpan([.. span.Start.Span], [.. span.End.Span]))]);
+        [.. earlier.Spans, .. read.Reads.Spans.All.Select(static span => new SqlReadSpan([.. span.Start.Span], [.. span.End.Span]))]);
 
     // A replica answers a scan at the newest version of its range, even if that is of another row.
     private async ValueTask<bool> AreValidAtAsync(OpenTransaction read, HlcTimestamp at)
@@ -155,8 +155,8 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         }
 
         var part = scope.Fork();
-        part.UseTablesOf(read);
-        var refreshed = await sql.Rows.TransactionReads.RefreshAsync(part, read.AllReads(), at, read.ReadAt!.Value, isNewest: false);
+        part.Schema.UseTablesOf(read);
+        var refreshed = await sql.Rows.TransactionReads.RefreshAsync(part, read.Reads.ToRefresh(), at, read.ReadAt!.Value, isNewest: false);
         scope.Join([part]);
         return refreshed is { Holds: true, Error: null };
     }

@@ -49,7 +49,7 @@ internal static class LargeResult
         {
             foreach (var partition in plan.Tables.SelectMany(static table => table.Partitions).Where(static one => one.Region.Length > 0))
             {
-                state.AddSpan(TableKeys.Span(partition.Id), rows: 0);
+                state.Reads.AddSpan(TableKeys.Span(partition.Id), rows: 0);
             }
         }
 

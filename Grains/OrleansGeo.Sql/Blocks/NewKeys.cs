@@ -41,7 +41,7 @@ internal sealed class NewKeys(OpenReads reads, OpenTransaction state, OpenTransa
         {
             var (found, error) = await reads.ReadStoredAsync(scope, queries, keys);
             StepErrors.Require(error);
-            if (Array.Exists(keys, key => found![key].Value is not null && !queries.NoteExpiry(found[key])))
+            if (Array.Exists(keys, key => found![key].Value is not null && !queries.Reads.NoteExpiry(found[key])))
             {
                 return true;
             }
@@ -51,5 +51,6 @@ internal sealed class NewKeys(OpenReads reads, OpenTransaction state, OpenTransa
         return false;
     }
 
-    private bool WasFree(Key key) => state.Rows.GetValueOrDefault(key) is { IsAssumed: false } read && read.Version == HlcTimestamp.Zero;
+    private bool WasFree(Key key) =>
+        state.Reads.Rows.GetValueOrDefault(key) is { IsAssumed: false } read && read.Version == HlcTimestamp.Zero;
 }

@@ -90,7 +90,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
             var record = core.View.Databases.GetValueOrDefault(database)
                 ?? throw new StoreFailedException(CatalogReader.NoDatabase(database));
-            scope.Draft = Draft = new(core, record, State, Holder);
+            scope.Schema.Draft = Draft = new(core, record, State, Holder);
             Draft.NoteAdvisorySession(_advisory?.Session ?? 0);
         }
 
@@ -116,9 +116,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Undoes the statements after a savepoint, if this node knows it.</summary>
     public void RollBackTo(string savepoint)
     {
-        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint) && State.TryRollBackTo(savepoint) && !PlantedBug.Is(BugKeepsLocksAfterSavepoint))
+        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint) && State.Savepoints.TryRollBackTo(savepoint)
+            && !PlantedBug.Is(BugKeepsLocksAfterSavepoint))
         {
-            Locks.Transaction.ReleaseAfter(State.Savepoints[^1].Locks);
+            Locks.Transaction.ReleaseAfter(State.Savepoints.All[^1].Locks);
         }
 
         Draft?.UpdateTransaction();
@@ -164,10 +165,10 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     private void KeepSavepoints(List<string> names)
     {
-        State.Savepoints.RemoveAll(one => !names.Contains(one.Name));
-        foreach (var name in names.Where(name => !State.Savepoints.Exists(one => one.Name == name)))
+        State.Savepoints.All.RemoveAll(one => !names.Contains(one.Name));
+        foreach (var name in names.Where(name => !State.Savepoints.All.Exists(one => one.Name == name)))
         {
-            State.TryAddSavepoint(name, Locks.Transaction.Count);
+            State.Savepoints.TryAdd(name, Locks.Transaction.Count);
         }
     }
 }

@@ -157,7 +157,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
     // The block is a session of its own if its connection is in a process without a node.
     private WorkOrigin OriginOf(RequestState scope) =>
-        scope.Origin.IsConnection ? scope.Origin : new(WorkOrigin.PidOf(sql.Core.Host.Self.Id.Value, 0), scope.Began);
+        scope.Whole.Origin.IsConnection ? scope.Whole.Origin : new(WorkOrigin.PidOf(sql.Core.Host.Self.Id.Value, 0), scope.Began);
 
     private Entry? Find(string database, ImmutableArray<byte> id) =>
         _registry.Find(KeyOf(id)) is Entry entry && entry.Database == database ? entry : null;
@@ -194,7 +194,7 @@ internal sealed class OpenBlocks(SqlServices sql)
     private async ValueTask<SqlStepAnswer> StepProlongedAsync(RequestState scope, StepSqlBlock request)
     {
         var settings = request.Statements.FirstOrDefault()?.Connection?.Settings ?? SqlSession.NoSettings;
-        scope.AllowProlonging(SessionSettings.StatementTimeoutOf(settings));
+        scope.Deadline.AllowProlonging(SessionSettings.StatementTimeoutOf(settings));
         var running = StepAsync(scope, request).AsTask();
         try
         {

@@ -117,7 +117,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             }
 
             _core.Host.Metrics?.Retried("transaction");
-            request.Scope.AddRetry();
+            request.Scope.Whole.Statistics.AddRetry();
             request.Scope.Whole.Messages = default;
             await _core.BackOffAsync(scope, round);
         }
@@ -137,7 +137,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     {
         var open = new Entry(new(sql, Database, scope.Began) { Now = _core.Defaults.Clock.Read() }, scope.Began, request.Whole.Sql.Caller)
         {
-            Origin = scope.Origin,
+            Origin = scope.Whole.Origin,
         };
         try
         {
@@ -286,7 +286,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         var answer = await new StepRun(sql, block, own, new(sent, part is null ? [] : [part], MayLeave: false)).RunAsync(full);
         registry.NoteUsed(open);
         scope.Join([own]);
-        scope.RowsToRemove = null;
+        scope.Whole.RowsToRemove = null;
         _changes.AddRange(answer.Changes);
         if (answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && registry.IsDatabaseDropped(open))
         {

@@ -58,7 +58,7 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
         {
             if (row is { IsEntry: false, IsExpired: false } && row.Order >= firstOrder)
             {
-                RequireSeen(row.Table, state.Rows.GetValueOrDefault(key)?.Version);
+                RequireSeen(row.Table, state.Reads.Rows.GetValueOrDefault(key)?.Version);
             }
         }
     }

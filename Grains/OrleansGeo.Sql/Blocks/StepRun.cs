@@ -37,7 +37,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
         }
 
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(scope.Cancellation);
-        (entry.Running, scope.Origin) = (cancellation, scope.Origin.IsConnection ? scope.Origin : entry.Origin);
+        (entry.Running, scope.Whole.Origin) = (cancellation, scope.Whole.Origin.IsConnection ? scope.Whole.Origin : entry.Origin);
         try
         {
             var (part, registry) = (scope.Fork(cancellation.Token), sql.Core.Transactions);
@@ -47,7 +47,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
             scope.Join([part]);
 
             // A failed statement shows no rows, and its answer must not be replaced by an error of their removal.
-            scope.RowsToRemove = null;
+            scope.Whole.RowsToRemove = null;
             return answer.Error is { Kind: not GeoErrorKind.OutcomeUnknown } && registry.IsDatabaseDropped(entry)
                 ? answer with { Error = DatabaseUse.Dropped(entry.Database) }
                 : answer;
@@ -92,7 +92,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
         }
 
         // The block can continue only at a savepoint, so other transactions need not wait for its client.
-        if (error is not null && State.Savepoints is [.., var last] && !runsAgain)
+        if (error is not null && State.Savepoints.All is [.., var last] && !runsAgain)
         {
             block.RollBackTo(last.Name);
         }
@@ -121,7 +121,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
     private RandomKeys Begin()
     {
         (scope.Began, block.Holder.IsRepeatable) = (block.Began, Sent is { Number: 0, End: not SqlStepEnd.None });
-        block.Holder.Origin = scope.Origin;
+        block.Holder.Origin = scope.Whole.Origin;
         var random = State.RandomKeys ??= new();
         random.AreResultsHeld = Sent.End == SqlStepEnd.Commit;
         if (step.Optimistic is var (seenAt, committedAt, isReadOnly))
@@ -166,7 +166,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
         }
 
         block.TakeSettings(text.Connection?.Settings ?? block.Settings);
-        scope.Draft = block.Draft;
+        scope.Schema.Draft = block.Draft;
         return new(sql, block, scope, text)
         {
             MayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global),

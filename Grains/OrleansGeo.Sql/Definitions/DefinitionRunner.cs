@@ -36,8 +36,9 @@ internal sealed class DefinitionRunner(SqlServices sql)
     /// <summary>Returns the state for a statement that continues when its request has ended.</summary>
     public static RequestState BeyondRequest(GatewayServices core, RequestState scope)
     {
-        var own = new RequestState(core.Host, scope.Options with { Origin = scope.Origin }, scope.Session, CancellationToken.None);
-        own.SetRemaining(TimeMax);
+        var own = new RequestState(
+            core.Host, scope.Options with { Origin = scope.Whole.Origin }, scope.Whole.Session, CancellationToken.None);
+        own.Deadline.SetRemaining(TimeMax);
         return own;
     }
 

@@ -64,7 +64,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
 
             var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
             StepErrors.Require(error);
-            var inputs = new DefaultInputs(_now, scope.Region ?? _core.Host.Self.Region, 0);
+            var inputs = new DefaultInputs(_now, scope.Options.Region ?? _core.Host.Self.Region, 0);
             var edits = new CatalogEdits(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0));
             var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
             var deferred = PendingDefinitions.Follow(draft.Transaction.Writes.Deferred, plan, view, edits);
@@ -126,7 +126,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     // Tables that are closed one after the other can each wait for a transaction that waits for the other.
     private Task<GeoError?> ReplaceAsync(RequestState scope, RowWork.Replace work, CatalogEdits edits)
     {
-        var (now, region) = (_now, scope.Region ?? _core.Host.Self.Region);
+        var (now, region) = (_now, scope.Options.Region ?? _core.Host.Self.Region);
         var along = IsLastStatement ? edits.Changed.Keys
             : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
         ImmutableArray<byte> secret = [.. _core.RandomId(), .. _core.Host.TokenSecret.Span];

@@ -115,7 +115,7 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         }
 
         var part = _scope.Fork();
-        (part.Tables, part.ReliesOnSchema) = (new(), true);
+        part.Schema.RelyOn(new());
         plan.Truncated.ToList().ForEach(part.AddTable);
         var rows = await new RowEstimates(sql.Core, sql.Rows.Catalog).EstimateAsync(part, plan.Truncated.SelectMany(TableChanges.SpansOf));
         _scope.Join([part]);

@@ -30,7 +30,7 @@ internal sealed class LastingRun(GatewayServices core, RequestState scope)
         {
             return ofUnknown(StepErrors.Unknown(
                 "the request has ended, but its transaction continues, and takes effect whole or not at all; check the table later"
-                + (scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key")).Error);
+                + (scope.Options.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key")).Error);
         }
     }
 

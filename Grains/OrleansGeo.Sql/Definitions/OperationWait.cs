@@ -38,7 +38,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
 
     /// <summary>True if the client has cancelled a request.</summary>
     public static bool IsCancelled(RequestState scope) =>
-        scope.IsCancelled || (scope.Options.Link is { IsCancelled: true } && scope.IsOver);
+        scope.Whole.IsCancelled || (scope.Options.Link is { IsCancelled: true } && scope.IsOver);
 
     /// <summary>Returns null if the operation has succeeded, or else the error of the statement.</summary>
     /// <exception cref="StoreFailedException">The request has ended, and the operation continues.</exception>
@@ -126,5 +126,5 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
     private StoreFailedException Continues() => StepErrors.Unknown(
         $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
         + (IsLastStep ? "watch the operation" : $"{PlanRun.Partly}, and its later steps will not run; check the table")
-        + (_scope.IdempotencyKey is null ? "" : ", or retry the request with the same idempotency key"), begun.Id);
+        + (_scope.Options.IdempotencyKey is null ? "" : ", or retry the request with the same idempotency key"), begun.Id);
 }

@@ -186,6 +186,6 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     {
         var part = _scope.Fork(s_announceTimeout);
         await CatalogAnnouncement.AwaitNodesAsync(_core, part, _core.View.Applied);
-        _scope.AddHops(part.Path);
+        _scope.Cost.AddHops(part.Cost.Path);
     }
 }

@@ -95,7 +95,7 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
             return new StoreFailedException(CatalogReader.NoDatabase(request.Database));
         }
 
-        var holder = new LockHolder(_core, scope.Began) { IsRepeatable = true, Timeout = lockTimeout, Origin = scope.Origin };
+        var holder = new LockHolder(_core, scope.Began) { IsRepeatable = true, Timeout = lockTimeout, Origin = scope.Whole.Origin };
         var draft = new CatalogDraft(_core, database, NewTransactions.Begin(_core, request.Database, mayAssume: false), holder);
         var part = scope.Fork();
         try

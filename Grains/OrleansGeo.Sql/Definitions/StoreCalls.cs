@@ -40,7 +40,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
             RemovedForeignKeys = step?.RemovedForeignKeys,
             LockTimeout = request.LockTimeout,
             WantsRoute = false,
-            Origin = _scope.Origin,
+            Origin = _scope.Whole.Origin,
             Trace = _scope.Span?.Context,
         };
         var result = await call.CallAsync(request.Store, options, _scope.Cancellation);
@@ -55,6 +55,6 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
             _scope.AddTimestamp(seen);
         }
 
-        _scope.AddCost(meta);
+        _scope.Cost.AddAnswer(meta, core.View);
     }
 }

@@ -20,13 +20,13 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
             StepErrors.Require(await random.ReadShownAsync(_core, sql.Drafts.Reads, scope, _state));
         }
 
-        var unrefreshed = await _core.Host.ScanBesideAsync(() => _state.Rows
-            .Where(row => isClosed(row.Key) && (row.Value.IsAssumed || _state.LockedRows.Contains(row.Key)))
+        var unrefreshed = await _core.Host.ScanBesideAsync(() => _state.Reads.Rows
+            .Where(row => isClosed(row.Key) && (row.Value.IsAssumed || _state.Reads.LockedRows.Contains(row.Key)))
             .Select(static row => row.Key).Order().ToArray());
         foreach (var keys in PlantedBug.Is(BugTrustsLocks) ? [] : unrefreshed.Chunk(LockCalls.KeysPerCall))
         {
             var (found, error) = await sql.Drafts.Reads.ReadStoredAsync(scope, _state, keys);
-            StepErrors.Require(error ?? keys.Where(key => found![key].Version != _state.Rows[key].Version)
+            StepErrors.Require(error ?? keys.Where(key => found![key].Version != _state.Reads.Rows[key].Version)
                 .Select(key => OpenTransactionErrors.RowChanged(_core.View, _state, key)).FirstOrDefault());
         }
 
@@ -44,16 +44,16 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
     /// <param name="isRewritten">Tells those whose stored rows the block changes, so that no commit could confirm what it has seen.</param>
     public async Task ForgetAsync(Func<Key, bool> isClosed, Func<Key, bool> isRewritten)
     {
-        var (_, mark, locks) = _state.Savepoints.LastOrDefault();
+        var (_, mark, locks) = _state.Savepoints.All.LastOrDefault();
         block.Locks.Transaction.ReleaseAfter(locks, isClosed);
         await _core.Host.ScanBesideAsync(() =>
         {
-            Array.ForEach([.. _state.Rows.Keys.Where(key => isClosed(key) && !IsOfSavepoint(key))], _state.ForgetRow);
+            Array.ForEach([.. _state.Reads.Rows.Keys.Where(key => isClosed(key) && !IsOfSavepoint(key))], _state.Reads.ForgetRow);
             var remaining = new ScannedSpans();
-            var byTable = _state.Spans.All.ToLookup(span => isClosed(span.Start));
+            var byTable = _state.Reads.Spans.All.ToLookup(span => isClosed(span.Start));
             Array.ForEach([.. byTable[false]], remaining.Add);
-            _state.ForgetSpans([.. byTable[true]], remaining);
-            _state.ForgetFirstReads();
+            _state.Reads.ForgetSpans([.. byTable[true]], remaining);
+            _state.FirstReads.Forget();
             _state.RandomKeys?.Forget(isClosed);
             _state.Parents.ForgetAfter(mark.Parents, isRewritten);
             _state.ChildSearches = _state.ChildSearches.RemoveAll(search => Array.Exists(search.Spans, span => isRewritten(span.Start)));
@@ -64,5 +64,5 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
     // The commit of a write needs the read of its row.
     private bool IsOfSavepoint(Key key) => _state.Savepoints.Count > 0
         && (block.Holder.Locks.FindGranted(key, LockStrength.KeyShare) is not null
-            || _state.Savepoints.Exists(one => one.Mark.Writes.ContainsKey(key)));
+            || _state.Savepoints.All.Exists(one => one.Mark.Writes.ContainsKey(key)));
 }

@@ -43,7 +43,8 @@ internal sealed class FrozenReads
     {
         var all = new ScannedSpans();
         var spans = _block.IsReadCommitted && _block.Snapshot.Queries is null ? []
-            : _spans.Concat(State.Spans.All).Concat(State.Rows.Keys.Select(KeySpan.Of)).OrderBy(static span => span.Start).ToArray();
+            : _spans.Concat(State.Reads.Spans.All).Concat(State.Reads.Rows.Keys.Select(KeySpan.Of))
+                .OrderBy(static span => span.Start).ToArray();
         Array.ForEach(spans, all.Add);
         _spans = ScannedSpans.Cover(all.All, State.Limits.RefreshedSpansMax);
         State.Clear();
@@ -65,7 +66,7 @@ internal sealed class FrozenReads
 
         foreach (var span in open)
         {
-            reader.AddSpan(span, rows: 0);
+            reader.Reads.AddSpan(span, rows: 0);
         }
     }
 

@@ -114,7 +114,7 @@ internal sealed class LargeStep(
     private async Task<bool> IsWorthClosingAsync()
     {
         var (plan, part) = (await AdmitAsync(), _scope.Fork());
-        part.ForgetTables();
+        part.Schema.ForgetTables();
         if (!await LargeWriteRules.IsFasterAsync(sql.Core, sql.Rows, request with { Scope = part }, plan, block.State, isWhole: true))
         {
             return false;

@@ -26,7 +26,7 @@ internal sealed class OpenCopy(long began)
         if (SessionSettings.StatementTimeoutOf(connection.Settings) - time.GetElapsedTime(copy._began) is { } left
             && left < request.Scope.Remaining)
         {
-            request.Scope.SetRemaining(left);
+            request.Scope.Deadline.SetRemaining(left);
         }
 
         copy.Input = copy.Input.Next(data.Bytes.AsMemory(), step.HasMore);

@@ -27,7 +27,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     /// <summary>True if the rows of a table can be stored before the commit.</summary>
     public static bool IsPrivate(OpenTransaction state, TableInfo table) =>
         state.Draft is CatalogDraft own && own.Has(table.Id) && own.IsNew(table.Id)
-        && (!state.Savepoints.Exists(one => one.Mark.Definitions.ContainsKey(table.Id)) || PlantedBug.Is(BugIgnoresSavepoints));
+        && (!state.Savepoints.All.Exists(one => one.Mark.Definitions.ContainsKey(table.Id)) || PlantedBug.Is(BugIgnoresSavepoints));
 
     /// <summary>Returns a test for the keys of some tables.</summary>
     public static Func<Key, bool> KeysOf(IEnumerable<TableInfo> tables)
@@ -168,7 +168,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     private static KeyWrite? RunWriteOf(OpenTransaction transaction, Key key, WrittenRow row) => transaction.WriteOf(key, row) switch
     {
         { Kind: WriteKind.Delete } => KeyWrite.Nothing(key),
-        { } put when row.Value is not null && transaction.Rows.GetValueOrDefault(key) is { IsAssumed: true } =>
+        { } put when row.Value is not null && transaction.Reads.Rows.GetValueOrDefault(key) is { IsAssumed: true } =>
             put with { Kind = WriteKind.Insert },
         var other => other,
     };
@@ -178,7 +178,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
 
     private async Task MoveUpAsync()
     {
-        scope.UseTablesOf(_state);
+        scope.Schema.UseTablesOf(_state);
         StepErrors.Require(await sql.Drafts.MoveTimestampAsync(scope, draft, HlcTimestamp.Later(draft.SettledAt, _core.Host.Clock)));
     }
 

@@ -17,7 +17,7 @@ internal static class ReadBeforeLoad
     public static async Task<SqlResult> RunAsync(SqlServices sql, PartRequest request, HlcTimestamp at, bool mayStream)
     {
         var part = request.Scope.Fork();
-        part.ForgetTables();
+        part.Schema.ForgetTables();
         var past = request with { Scope = part, Whole = request.Whole with { Bound = new ReadBound.At(at) } };
         var done = await AutocommitRunner.RunAsync(sql, past);
         request.Scope.Join([part]);

@@ -29,13 +29,13 @@ internal sealed class LookupBatches(SqlServices sql)
         var (state, meter, plan) = (new SessionState(request.Batch.Session), new WorkMeter(_core, scope), run.Kept.Plan);
         if (SessionSettings.StatementTimeoutOf(state.Changed) is { } timeout && timeout < scope.Remaining)
         {
-            scope.SetRemaining(timeout);
+            scope.Deadline.SetRemaining(timeout);
         }
 
         var now = _core.Host.WallTime.WallMillis;
         var connection = sql.Connections.Begin(scope, request, state, now);
         state.Enter(run.Kept.Part.Statements[0], now * 1_000);
-        (scope.OmitsToken, scope.NamesFrom) = (!request.Batch.NeedsToken, run.View.Tables);
+        (scope.Whole.OmitsToken, scope.Whole.Names.OfAttempt) = (!request.Batch.NeedsToken, run.View.Tables);
         var (found, error) = (default(FoundValue), default(GeoError));
         try
         {
@@ -55,10 +55,10 @@ internal sealed class LookupBatches(SqlServices sql)
         }
 
         var isLarge = (long?)found?.Value?.Length * plan.Results[0].Types.Length > ResultBytesMax;
-        if (error is null && (found is null || isLarge || scope.RowsToRemove is not null))
+        if (error is null && (found is null || isLarge || scope.Whole.RowsToRemove is not null))
         {
-            scope.ForgetTables();
-            scope.RowsToRemove = null;
+            scope.Schema.ForgetTables();
+            scope.Whole.RowsToRemove = null;
             return await new BatchRun(sql, scope, request).RunAsync();
         }
 
@@ -76,7 +76,7 @@ internal sealed class LookupBatches(SqlServices sql)
         }
 
         state.NoteSeen(SessionTransaction.SeenBy(_core, scope, hasWritten: false));
-        state.NoteQueries(hasQueried: false, scope.RoundTrips);
+        state.NoteQueries(hasQueried: false, scope.Cost.RoundTrips);
         state.End(isCommitted: error is null);
         return BatchRun.Finish(scope, request.Batch, results.ToAnswer(state, _core.Host.Self.Id.Value));
     }

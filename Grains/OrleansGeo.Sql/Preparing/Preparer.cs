@@ -121,7 +121,7 @@ internal sealed class Preparer(
     {
         Bound: ReadBound.StrongRead or ReadBound.Bounded,
         Sql: { Text.Length: <= KeptScripts.CharsMax, Parameters.Length: <= KeptParametersMax },
-    } && request is { Scope.Draft: null, IndexedAt: null }
+    } && request is { Scope.Schema.Draft: null, IndexedAt: null }
         && request.Part.Statements.All(static one => one is not ExplainStatement && SystemTimeClause.Of(one) is null);
 
     // No range checks the schema version for a system table, so the node must first learn of all changes that have returned.
@@ -203,14 +203,14 @@ internal sealed class Preparer(
     {
         var (scope, whole, part, _) = request;
         TemporarySchema.CheckKept(core.View, whole.Database, whole.Sql.Connection);
-        scope.NamesFrom ??= core.View.Tables;
+        scope.Whole.Names.OfAttempt ??= core.View.Tables;
         var (called, now) = (whole.Sql.GatewayRegion ?? core.Host.Self.Region, core.Defaults.Clock.Read());
-        var node = new NodeFacts(scope.View, now, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Region ?? called)
+        var node = new NodeFacts(scope.View, now, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Options.Region ?? called)
         {
             Clock = core.Host.Time,
             Region = core.Host.Self.Region,
             Samples = samples.Current,
-            RowIds = (_rowIds, HlcTimestamp.Later(core.Host.Clock, scope.Session), core.Host.Self.Id),
+            RowIds = (_rowIds, HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session), core.Host.Self.Id),
             Block = request.Block,
             BlockBegan = request.Now,
             StatementBegan = request.StatementBegan,
@@ -290,7 +290,7 @@ internal sealed class Preparer(
             catch (PastDefinitionNeededException needed)
             {
                 past ??= Pin(request.Scope, needed.Bound);
-                request.Scope.SetSubject(needed.Table.Info);
+                request.Scope.Whole.SetSubject(needed.Table.Info);
                 var (table, error) = catalog.AsOf(request.Scope, needed.Table, ((ReadBound.At)past.Bound).Timestamp);
                 if (table is null)
                 {

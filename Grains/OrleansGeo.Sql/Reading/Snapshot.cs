@@ -37,7 +37,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     {
         var (table, index, _, name) = search;
         scope.AddTable(table);
-        scope.ReliesOnSchema |= index is not null;
+        scope.Schema.IsReliedOn |= index is not null;
         var finding = index is null ? rows.Reads.FindAsync(scope, table, name) : FindByEntryAsync(index, name);
         var (found, readAt, error) = await finding;
         RecordOf(table);
@@ -82,7 +82,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
 
         await CallAsync(table, part =>
         {
-            part.ReliesOnSchema |= first.Index is not null;
+            part.Schema.IsReliedOn |= first.Index is not null;
             return rows.Fragments.BeginAsync(part, scan, page, span, when);
         });
         CheckNames(table, scan.Pin.At);
@@ -118,7 +118,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         FoundValue[]? found = null;
         await CallAsync(table, async part =>
         {
-            part.ReliesOnSchema |= areOfIndex;
+            part.Schema.IsReliedOn |= areOfIndex;
             rows.FixedReads.RequireSchemaAt(part, table, pin.At);
             (found, var failed) = await rows.Reads.LookUpAsync(part, keys, order, pin);
             return found is null ? failed.Error ?? CatalogReader.Unexpected(failed.Outcome) : null;
@@ -159,7 +159,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     {
         var part = scope.Fork();
         part.AddTable(table);
-        part.ReliesOnSchema |= table.Spec.Locality is TableLocality.RegionalByRow;
+        part.Schema.IsReliedOn |= table.Spec.Locality is TableLocality.RegionalByRow;
         var error = await part.FinishAsync(call(part));
         scope.Join([part]);
         RecordOf(table);
@@ -202,7 +202,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
 
     private async ValueTask<ReadBound> BoundAsync(bool isOnlyCall)
     {
-        scope.HasCheckedNames = true;
+        scope.Whole.Names.AreChecked = true;
         if (isOnlyCall || PlantedBug.Is(BugReadsAtManyTimestamps))
         {
             return bound;
@@ -250,7 +250,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     private async Task<(FixedReadTimestamp Pin, GeoError? Error)> LatestAsync()
     {
         // A range that knows a newer schema must refuse: rows may have moved to partitions that are not asked.
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         foreach (var table in tables)
         {
             scope.AddTable(table);
@@ -267,7 +267,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
             return (default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
 
-        var at = HlcTimestamp.Later(found.ReadAt, scope.Session);
+        var at = HlcTimestamp.Later(found.ReadAt, scope.Whole.Session);
         return (new(at, false, "strong", 0, at.WallMillis), null);
     }
 

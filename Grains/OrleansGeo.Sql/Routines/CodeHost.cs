@@ -155,7 +155,7 @@ internal sealed class CodeHost : ICodeHost
     public string AddSavepoint()
     {
         var name = _site.Stack.NameSavepoint();
-        if (_site.Transaction?.TryAddSavepoint(name, _site.Block?.Locks.Transaction.Count ?? 0) == false)
+        if (_site.Transaction?.Savepoints.TryAdd(name, _site.Block?.Locks.Transaction.Count ?? 0) == false)
         {
             throw new SqlException(
                 SqlStates.LimitExceeded, $"a transaction can have {GeoLimits.SavepointsMax} savepoints and blocks with EXCEPTION at once");
@@ -173,7 +173,7 @@ internal sealed class CodeHost : ICodeHost
         }
         else
         {
-            _site.Transaction?.TryRollBackTo(savepoint);
+            _site.Transaction?.Savepoints.TryRollBackTo(savepoint);
         }
 
         Session.ReturnTo(_savepoints![savepoint]);
@@ -183,7 +183,7 @@ internal sealed class CodeHost : ICodeHost
     public void RemoveSavepoint(string savepoint)
     {
         _savepoints!.Remove(savepoint);
-        _site.Transaction?.Savepoints.RemoveAll(one => one.Name == savepoint);
+        _site.Transaction?.Savepoints.All.RemoveAll(one => one.Name == savepoint);
     }
 
     public async ValueTask YieldAsync()

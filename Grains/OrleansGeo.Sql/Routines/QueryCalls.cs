@@ -145,7 +145,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         FollowLocks();
 
         // Only the first rows show where a transaction on tables that are regional by row belongs.
-        var mayLeave = run.MayLeave && Transaction is { Rows.Count: 0, Scans: 0, Writes.Count: 0 };
+        var mayLeave = run.MayLeave && Transaction is { Reads.Rows.Count: 0, Reads.Scans: 0, Writes.Count: 0 };
         var context = run.Prepared.Context;
         var began = WallTimes.Of(context.StatementUnixMicroseconds ?? context.NowUnixMicroseconds);
         if (run.Statement is { } caller)
@@ -226,10 +226,10 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         if ((hasNewLocks || Stack.HasWaited) && Transaction is { Nearby: null } transaction && !PlantedBug.Is(BugIgnoresNewLocks)
             && Request.Whole.Sql.Connection is { } connection && SessionSettings.IsReadCommitted(connection.Settings))
         {
-            transaction.ForgetFirstReads(rereadsKeptRows: true);
+            transaction.FirstReads.Forget(rereadsKeptRows: true);
 
             // A pin lets a long statement end beside other writers. It stays unless the code has asked for a lock.
-            transaction.Pinned = Stack.HasWaited || Stack.LocksRows ? null : transaction.Pinned;
+            transaction.FirstReads.Pinned = Stack.HasWaited || Stack.LocksRows ? null : transaction.FirstReads.Pinned;
         }
 
         Stack.HasWaited = false;

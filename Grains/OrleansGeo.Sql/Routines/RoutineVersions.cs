@@ -53,8 +53,9 @@ internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCal
     private bool HasWritten(TableInfo table) =>
         table.Partitions.Any(partition => calls.Transaction?.Writes.CountIn(TableKeys.Span(partition.Id)) > 0);
 
-    private bool HasRead(TableInfo table) => calls.Transaction is { } transaction && transaction.Spans.All.Select(static span => span.Start)
-        .Concat(transaction.Rows.Where(static row => !row.Value.IsAssumed).Select(static row => row.Key))
+    private bool HasRead(TableInfo table) => calls.Transaction is { } transaction
+        && transaction.Reads.Spans.All.Select(static span => span.Start)
+        .Concat(transaction.Reads.Rows.Where(static row => !row.Value.IsAssumed).Select(static row => row.Key))
         .Any(key => table.HomeOf(TableKeys.TableOf(key.Span)) is not null);
 
     private async Task AskAsync(IEnumerable<RoutineFences> routines)
@@ -63,8 +64,8 @@ internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCal
         var ends = await run.Scope.InParallelAsync(records, (part, record) =>
         {
             // A transaction that used the record would make its next change wait.
-            (part.Tables, part.ReliesOnSchema) = (new(), true);
-            part.Tables.Add(record);
+            part.Schema.RelyOn(new());
+            part.Schema.Tables!.Add(record);
             var key = TableKeys.Span(record.Partitions[0].Id).Start;
             return run.Core.AskAsync(part, key, new RangeOperation.Get([key], At: null));
         });

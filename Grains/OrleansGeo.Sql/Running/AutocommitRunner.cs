@@ -35,7 +35,7 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
 
     // No call of another node may last as long as a request of REST that has asked for more than a minute.
     protected override bool MayMove(PartRequest request, PreparedPart prepared) => prepared.Bound is ReadBound.StrongRead
-        && request is { Scope.ForwardedAs: null } and not { Scope.MayProlong: true, Whole.Sql.Connection: null };
+        && request is { Scope.ForwardedAs: null } and not { Scope.Deadline.MayProlong: true, Whole.Sql.Connection: null };
 
     protected override async Task<GeoResult<SqlResults>> MoveAsync(PartRequest request, PreparedPart prepared, RequestHome home)
     {
@@ -65,7 +65,7 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
             if (RequestRecords.IsBlockMark(done))
             {
                 // The block raises the versions of its tables, and must not be refused for the older ones when it is retried.
-                Scope.ForgetTables();
+                Scope.Schema.ForgetTables();
                 return await new RequestBlock(Sql, request).RunAsync();
             }
 
@@ -87,7 +87,7 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
 
     private static async ValueTask<GeoResult<SqlResults>> RunWithClaimAsync(SqlServices sql, PartRequest request, SqlAdvisoryClaim claim)
     {
-        var holder = new LockHolder(sql.Core, request.Scope.Began) { Origin = request.Scope.Origin };
+        var holder = new LockHolder(sql.Core, request.Scope.Began) { Origin = request.Scope.Whole.Origin };
         using var advisory = new AdvisoryClient(sql.Core, claim, holder);
         try
         {
@@ -106,7 +106,7 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
     {
         _isRetry = round > 0;
         var result = await RunOrMoveAsync();
-        if (Scope.RowsToRemove is not null)
+        if (Scope.Whole.RowsToRemove is not null)
         {
             var committedAt = _request.Part.MayChange ? result.Meta.ReadTimestamp : null;
             result = await Sql.Rows.Removal.RemoveBeforeAnswerAsync(Scope, result);
@@ -185,14 +185,14 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
     // Only this node can prolong a long query. So the query restarts here if the other node has run out of time.
     private async Task<GeoResult<SqlResults>> ForwardAsync(PreparedPart prepared, RequestHome home)
     {
-        var (mayBeLong, postponed) = (Scope.MayProlong && !prepared.IsLight && !prepared.Plan.NeedsPresent, Scope.Whole.Postponed);
+        var (mayBeLong, postponed) = (Scope.Deadline.MayProlong && !prepared.IsLight && !prepared.Plan.NeedsPresent, Scope.Whole.Postponed);
         var there = await ForwardOnceAsync(prepared, home);
         if (!mayBeLong || there.Error is not { Kind: GeoErrorKind.DeadlineExceeded } || Scope.Whole.Postponed != postponed)
         {
             return there;
         }
 
-        Scope.Prolong(evenIfOver: true);
+        Scope.Deadline.Prolong(evenIfOver: true);
         if (Scope.IsOver)
         {
             return there;

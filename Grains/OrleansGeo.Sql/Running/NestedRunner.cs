@@ -24,7 +24,7 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
         foreach (var table in prepared.Plan.Tables)
         {
             var transaction = ((SqlTransaction)reads).State;
-            request.Scope.UseTablesOf(transaction);
+            request.Scope.Schema.UseTablesOf(transaction);
             request.Scope.AddTable(table);
             StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(request.Scope, transaction, table));
         }

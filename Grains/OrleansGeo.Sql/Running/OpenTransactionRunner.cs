@@ -237,7 +237,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
 
     private ValueTask<(SqlResult? Result, GeoError? Error)> RunInCodeAsync(ScriptPart part)
     {
-        (scope.Draft, _changesWithin) = (block.Draft, [.. Sql.Truncations.NamesOf(block.Database, part, text.Connection)]);
+        (scope.Schema.Draft, _changesWithin) = (block.Draft, [.. Sql.Truncations.NamesOf(block.Database, part, text.Connection)]);
         return RunAsync(part);
     }
 
@@ -272,7 +272,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
         if (request.Part.IsWithinStatement)
         {
             // The reads of the calling statement must stay.
-            block.Snapshot.Queries?.Statement = null;
+            block.Snapshot.Queries?.Reads.Statement = null;
             return await AttemptAsync(request);
         }
 
@@ -369,7 +369,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
             // The statement will run again. Two blocks that still used its tables would wait for each other when they close them.
             if (AsksForLargeWrite(request, error))
             {
-                block.Snapshot.Queries?.Statement?.ForgetAll();
+                block.Snapshot.Queries?.Reads.Statement?.ForgetAll();
                 var conflict = await block.Locks.Transaction.RestartStatementAsync(scope);
                 block.State.Tables.KeepFirst(tables);
                 WillRunAgain = conflict is null && Large is null && _definition is null;
@@ -407,7 +407,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
     private async ValueTask<GeoError?> RestartAsync(int earlierTables, int round)
     {
         StepErrors.Require(PlantedBug.Is(BugRepeatsInLostDraft) ? null : block.Draft?.FindLoss());
-        scope.AddRetry();
+        scope.Whole.Statistics.AddRetry();
         block.Snapshot.NoteRestart();
         block.State.Tables.KeepFirst(earlierTables);
         await RemoveExpiredAsync();
@@ -416,7 +416,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
             await Sql.Core.BackOffAsync(scope, round - RoundsWithoutPause);
         }
 
-        scope.UseTablesOf(block.State);
+        scope.Schema.UseTablesOf(block.State);
         var error = await block.Locks.Transaction.RestartStatementAsync(scope);
         if (!_changesWithin.IsEmpty)
         {

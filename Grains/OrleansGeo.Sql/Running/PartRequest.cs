@@ -25,17 +25,18 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     public const int ProlongedRetriesMax = 2;
 
     /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
-    public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;
+    public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Options.Region : Whole.Sql.RecordRegion;
 
     /// <summary>The retries of its request before it began.</summary>
-    public int RetriesBefore { get; } = Scope.Retries;
+    public int RetriesBefore { get; } = Scope.Whole.Statistics.Retries;
 
     /// <summary>
     /// Its state, if this attempt may move the deadline; else null. The record of a write that another node may also execute is kept
     /// for minutes only, unless the client has named it.
     /// </summary>
     public RequestState? ProlongedScope =>
-        Scope.MayProlong && Scope.Retries - RetriesBefore <= ProlongedRetriesMax && (!Name.IsSome || Scope.IdempotencyKey is not null)
+        Scope.Deadline.MayProlong && Scope.Whole.Statistics.Retries - RetriesBefore <= ProlongedRetriesMax
+        && (!Name.IsSome || Scope.Options.IdempotencyKey is not null)
             ? Scope
             : null;
 

@@ -49,7 +49,7 @@ internal sealed class QueryThread(IGatewayHost host, bool isLight) : Synchroniza
         for (var call = _call; call is not null; call = _call)
         {
             await call.RunAsync();
-            (_staysOnGateway ? null : Prolonged)?.Prolong();
+            (_staysOnGateway ? null : Prolonged)?.Deadline.Prolong();
             if (_staysOnGateway)
             {
                 RunPiece();

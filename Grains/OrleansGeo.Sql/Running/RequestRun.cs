@@ -95,12 +95,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     void IReadMeter.BeginRead()
     {
         _memory.BeginRead(run.Scope.Whole);
-        run.Scope.Whole.ChargeAnswers(run.Core.Memory, keepsAll: true);
+        run.Scope.Whole.Answers.BeginCharging(run.Core.Memory, keepsAll: true);
     }
 
     void IReadMeter.EndRead()
     {
-        run.Scope.Whole.ReleaseAnswers();
+        run.Scope.Whole.Answers.Release();
         StepErrors.Require(_memory.EndRead(run.Scope.Whole) ? ChargeMemory() : null);
     }
 
@@ -145,7 +145,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     // The node and the query take turns, so the state of the request is at rest.
     WorkReading IQueryHost.ReadWork() => new(
-        run.Core.Host.Time.GetElapsedTime(0).TotalMilliseconds, run.Scope.RowsRead, run.Scope.RoundTrips);
+        run.Core.Host.Time.GetElapsedTime(0).TotalMilliseconds, run.Scope.Whole.Answers.RowsRead, run.Scope.Cost.RoundTrips);
 
     Task<SystemTable> IQueryHost.LoadAsync(ILiveTable table) =>
         _thread.OnGatewayAsync(() => ((LiveTable)table).LoadAsync((_calls ??= new(run, this)).Live));

@@ -29,14 +29,14 @@ internal struct StatementMemory
         }
     }
 
-    public void BeginRead(WholeRequest request) => _beforeRead = request.Received;
+    public void BeginRead(WholeRequest request) => _beforeRead = request.Answers.Received;
 
     /// <summary>Counts the stored rows of a read, and one batch of them as strings with two bytes for each character.</summary>
     /// <returns>True if it is the largest read so far.</returns>
     public bool EndRead(WholeRequest request)
     {
-        var (rows, stored) = (request.Received.Rows - _beforeRead.Rows, request.Received.Bytes - _beforeRead.Bytes);
-        var bytes = stored + Math.Min(2 * stored * BatchRows / Math.Max(rows, BatchRows), WholeRequest.DecodedBytesMax);
+        var (rows, stored) = (request.Answers.Received.Rows - _beforeRead.Rows, request.Answers.Received.Bytes - _beforeRead.Bytes);
+        var bytes = stored + Math.Min(2 * stored * BatchRows / Math.Max(rows, BatchRows), ReplicaAnswers.DecodedBytesMax);
         var isLargest = bytes > _readBytes;
         _readBytes = Math.Max(_readBytes, bytes);
         return isLargest;

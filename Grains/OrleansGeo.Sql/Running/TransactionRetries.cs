@@ -19,7 +19,7 @@ internal static class TransactionRetries
             }
 
             core.Host.Metrics?.Retried("transaction");
-            scope.AddRetry();
+            scope.Whole.Statistics.AddRetry();
             scope.Whole.Messages = default;
             if (round >= RoundsWithoutPause)
             {

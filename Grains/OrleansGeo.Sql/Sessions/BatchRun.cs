@@ -20,7 +20,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
     {
-        scope.OmitsToken = !request.Batch.NeedsToken;
+        scope.Whole.OmitsToken = !request.Batch.NeedsToken;
         if (request.Batch.IsStart && await RefusalOfStartAsync() is { } refusal)
         {
             return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
@@ -52,7 +52,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
-        scope.RowsToRemove = null;
+        scope.Whole.RowsToRemove = null;
         return Finish(scope, request.Batch, _machine.ToAnswer(sql.Core.Host.Self.Id.Value));
     }
 
@@ -64,7 +64,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             cursors.EndBlock(isCommitted: answer.Error is null && !batch.EndsWithError);
         }
 
-        return scope.Ok(scope.IsCancelled && answer.Error is { } late
+        return scope.Ok(scope.Whole.IsCancelled && answer.Error is { } late
             ? answer with { Error = SessionErrors.OfCancelled(late, batch.Session.Link?.Ending) }
             : answer);
     }

@@ -23,7 +23,8 @@ internal sealed class Descriptions(SqlServices sql)
                 return await AskAsync(scope, new(node), request);
             }
 
-            scope.Draft = await sql.Blocks.DraftOfAsync(request.Database, block);
+            var draft = await sql.Blocks.DraftOfAsync(request.Database, block);
+            scope.Schema.Draft = draft;
         }
 
         try

@@ -43,7 +43,7 @@ internal sealed class PoolResets(SqlServices sql)
     {
         var (session, now) = (request.Batch.Session, sql.Core.Host.WallTime.WallMillis);
         session = kept.Queries.Length == 0 || session.RoundTrips == 0 ? session : session with { RoundTrips = 0 };
-        scope.OmitsToken = !request.Batch.NeedsToken;
+        scope.Whole.OmitsToken = !request.Batch.NeedsToken;
         sql.Connections.Begin(scope, request, new(session), now)?.End(now);
         new WorkMeter(sql.Core, scope)
             .Count<SqlStatement>(sql.Statements, request.Database, kept.Queries, static one => one.Fingerprint, kept.QueryResults);

@@ -15,9 +15,9 @@ internal readonly struct Prolonging : IDisposable
         (_scope, _postponedBefore) = (scope, scope.Whole.Postponed);
         if (isAllowed && (timeout is null || timeout > scope.Remaining))
         {
-            scope.AllowProlonging(timeout);
+            scope.Deadline.AllowProlonging(timeout);
         }
     }
 
-    public void Dispose() => _scope.EndProlonging(_postponedBefore);
+    public void Dispose() => _scope.Deadline.EndProlonging(_postponedBefore);
 }

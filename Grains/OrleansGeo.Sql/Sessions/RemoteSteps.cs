@@ -13,7 +13,7 @@ internal sealed class RemoteSteps(GatewayServices core)
     /// <summary>Returns the request that asks for the answer of a running step again. That node ends a step without progress.</summary>
     public static StepSqlBlock Prolong(RequestState part, StepSqlBlock step)
     {
-        part.Prolong();
+        part.Deadline.Prolong();
         return step with { Step = step.Step with { MayOutlastCall = true } };
     }
 
@@ -55,7 +55,7 @@ internal sealed class RemoteSteps(GatewayServices core)
         return timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))
             : PeerStore.AskAsync(core, part, node, peer =>
-                sent.CallAsync(peer, part.Options with { Timeout = timeout, Origin = part.Origin }, part.Cancellation));
+                sent.CallAsync(peer, part.Options with { Timeout = timeout, Origin = part.Whole.Origin }, part.Cancellation));
     }
 
     /// <summary>Converts the end of a call. Without an answer the transaction may still be open, so its handle is kept.</summary>

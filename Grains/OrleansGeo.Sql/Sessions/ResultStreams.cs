@@ -91,17 +91,17 @@ internal sealed class ResultStreams(SqlServices sql)
         var stream = new Stream([.. node, .. sql.Core.RandomId()], database, share)
         {
             OnPiece = onPiece,
-            RunsLong = scope.MayProlong,
-            TimeLeft = scope.MayProlong ? scope.ProlongingLeft : timeout ?? GeoLimits.KeepVersionsMin,
+            RunsLong = scope.Deadline.MayProlong,
+            TimeLeft = scope.Deadline.MayProlong ? scope.Deadline.ProlongingLeft : timeout ?? GeoLimits.KeepVersionsMin,
         };
 
         // Tables keep their old versions for at least this time.
-        var options = scope.Options with { Timeout = GeoLimits.KeepVersionsMin, Origin = scope.Origin };
+        var options = scope.Options with { Timeout = GeoLimits.KeepVersionsMin, Origin = scope.Whole.Origin };
         _byId.Add(new([.. stream.Id]), stream);
-        var own = new RequestState(sql.Core.Host, options, scope.Session, stream.Ending.Token);
+        var own = new RequestState(sql.Core.Host, options, scope.Whole.Session, stream.Ending.Token);
         if (stream.RunsLong)
         {
-            own.AllowProlonging(within: null);
+            own.Deadline.AllowProlonging(within: null);
         }
 
         _ = run(stream, own);
@@ -118,7 +118,7 @@ internal sealed class ResultStreams(SqlServices sql)
             var limit = TimeSpan.FromTicks(Math.Clamp(stream.TimeLeft.Ticks, 0, remaining.Ticks));
             var (piece, error) = await AwaitPieceAsync(scope, stream, limit);
             stream.TimeLeft -= time.GetElapsedTime(began);
-            scope.Postpone(waitsLong ? time.GetElapsedTime(began) : TimeSpan.Zero);
+            scope.Deadline.Postpone(waitsLong ? time.GetElapsedTime(began) : TimeSpan.Zero);
             if (error is null && !LargeResult.HasRest(piece!))
             {
                 stream.OnLastPiece?.Invoke();

@@ -82,7 +82,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
         if (commits && queries.Length == 0 && TryDiscardLater())
         {
-            state.NoteQueries(hasQueried: false, scope.RoundTrips);
+            state.NoteQueries(hasQueried: false, scope.Cost.RoundTrips);
             return new([], null);
         }
 
@@ -119,7 +119,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             NoteFailure(failure, hadDraft);
         }
 
-        state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.RoundTrips);
+        state.NoteQueries(hasQueried: queries.Length > 0 && !isLast, scope.Cost.RoundTrips);
         return outcomes;
     }
 
@@ -141,15 +141,15 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             sql.Audit(state.Block.HasDraft ? [new("rollbackTransaction", request.Database)] : [], error: null, scope);
 
             // The batch may have been cancelled, or have used all its time.
-            var own =
-                new RequestState(_core.Host, scope.Options with { Timeout = s_rollbackTimeout }, scope.Session, CancellationToken.None);
+            var options = scope.Options with { Timeout = s_rollbackTimeout };
+            var own = new RequestState(_core.Host, options, scope.Whole.Session, CancellationToken.None);
             var discard = StepOf(handle, [], SqlStepEnd.Discard);
             if ((await SendAsync(own, new(handle.Node), discard, [])).IsOpen)
             {
                 sql.Discards.TryRepeat(new(handle.Node), discard);
             }
 
-            scope.AddHops(own.Path);
+            scope.Cost.AddHops(own.Cost.Path);
             state.NoteRollback();
         }
     }
@@ -174,14 +174,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     public async Task<T> DefineAsync<T>(Func<RequestState, Task<T>> work)
     {
         var remaining = scope.Remaining;
-        scope.SetRemaining(DefinitionRunner.TimeMax);
+        scope.Deadline.SetRemaining(DefinitionRunner.TimeMax);
         try
         {
             return await LimitedAsync(work);
         }
         finally
         {
-            scope.SetRemaining(remaining);
+            scope.Deadline.SetRemaining(remaining);
         }
     }
 
@@ -202,7 +202,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         var step = await DefineInBlockAsync(definition);
         sql.Audit(StatementRestart.Of(step.Error) is { Large: null } ? [] : step.Changes, step.Error, scope);
-        state.NoteQueries(hasQueried: true, scope.RoundTrips);
+        state.NoteQueries(hasQueried: true, scope.Cost.RoundTrips);
         return new(step.Results, step.Error) { IsPaused = step is { Error: null, Results: [var result] } && LargeResult.HasRest(result) };
     }
 
@@ -288,7 +288,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     {
         if (round > PartRequest.ProlongedRetriesMax)
         {
-            part.EndProlonging(part.Whole.Postponed);
+            part.Deadline.EndProlonging(part.Whole.Postponed);
         }
 
         var answer = await StepAsync(part, queries, commits: true);
@@ -425,7 +425,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             MayStream = _mayStream && end != SqlStepEnd.Commit,
             MayPause = MayPause,
             MayOutlastCall = _large is not null || queries is [{ IsDefinition: true }] || (queries is [] && end == SqlStepEnd.None),
-            MayRunLong = scope.MayProlong && end == SqlStepEnd.None && !Array.Exists(queries, static query => query.MayWrite),
+            MayRunLong = scope.Deadline.MayProlong && end == SqlStepEnd.None && !Array.Exists(queries, static query => query.MayWrite),
             Large = _large,
             Caller = request.Batch.Caller,
             CallerOpenMax = request.Batch.CallerOpenMax,

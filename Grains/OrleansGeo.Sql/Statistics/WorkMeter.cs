@@ -8,9 +8,9 @@ namespace OrleansGeo.Sql;
 internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
 {
     private readonly long _began = core.Host.Time.GetTimestamp();
-    private readonly long _rowsRead = scope.RowsRead;
-    private readonly int _retries = scope.Retries;
-    private readonly int _roundTrips = scope.RoundTrips;
+    private readonly long _rowsRead = scope.Whole.Answers.RowsRead;
+    private readonly int _retries = scope.Whole.Statistics.Retries;
+    private readonly int _roundTrips = scope.Cost.RoundTrips;
 
     private double Ms => core.Host.Time.GetElapsedTime(_began).TotalMilliseconds;
 
@@ -19,7 +19,7 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
 
     /// <summary>Does the same for a statement that began after some retries of its request.</summary>
     public SqlWork WorkSince(int retriesBefore) =>
-        new(Math.Max(1, (long)(Ms * 1_000)), scope.RowsRead - _rowsRead, scope.Retries - retriesBefore);
+        new(Math.Max(1, (long)(Ms * 1_000)), scope.Whole.Answers.RowsRead - _rowsRead, scope.Whole.Statistics.Retries - retriesBefore);
 
     /// <summary>Counts the use of tables by statements that have succeeded, on the node that has executed them.</summary>
     /// <param name="request">The statements.</param>
@@ -69,7 +69,7 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
         }
 
         var (totalMs, counted, unmeasured) = (Ms, 0, 0);
-        var (restMs, otherRetries) = (totalMs, scope.Retries - _retries);
+        var (restMs, otherRetries) = (totalMs, scope.Whole.Statistics.Retries - _retries);
         for (var i = 0; i < statements.Length; i++)
         {
             var work = i < results.Length ? results[i].Work : default;
@@ -93,11 +93,11 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
 
             // A result that was recorded for a repetition has the time of its first execution.
             var ms = work.Micros == 0 ? restMs / unmeasured : Math.Min(totalMs, (work.Micros / 1e3) + shareMs);
-            entry.Add(result, ms, (double)(scope.RoundTrips - _roundTrips) / counted, work.Retries + otherRetries);
-            scope.NoteStatement(entry.Name, ms);
+            entry.Add(result, ms, (double)(scope.Cost.RoundTrips - _roundTrips) / counted, work.Retries + otherRetries);
+            scope.Whole.Statistics.NoteStatement(entry.Name, ms);
         }
     }
 
     private int RoundTripsFrom(string caller) =>
-        scope.RoundTrips - _roundTrips + (caller != core.Host.Self.Region && scope.TryChargeArrival() ? 1 : 0);
+        scope.Cost.RoundTrips - _roundTrips + (caller != core.Host.Self.Region && scope.Whole.Statistics.TryChargeArrival() ? 1 : 0);
 }

@@ -15,7 +15,7 @@ internal static class CommitActions
             }
         }
 
-        scope.Draft = block.Draft;
+        scope.Schema.Draft = block.Draft;
         foreach (var tables in Emptied(block, scope.View).GroupBy(SchemaOf).ToList())
         {
             if (await RunAsync(sql, block, scope, "TRUNCATE", tables) is { } error)
@@ -49,7 +49,7 @@ internal static class CommitActions
         {
             Connection = new(EvaluationContext.DefaultUser, settings, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []),
         };
-        scope.Draft = block.Draft;
+        scope.Schema.Draft = block.Draft;
         var (_, error) = await new OpenTransactionRunner(sql, block, scope, text).RunAsync(parsed: null);
         return error is null ? null : error with { Facts = error.Facts?.Remove(SqlFacts.Position) };
     }

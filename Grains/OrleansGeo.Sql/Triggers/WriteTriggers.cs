@@ -31,8 +31,8 @@ internal sealed class WriteTriggers : ITriggerRun
     {
         (_sql, _state) = (sql, state);
         _request = new(scope, new(state.Database, s_text, ReadBound.Strong), s_empty, RequestName.None);
-        scope.Tables?.All.ToList().ForEach(state.Tables.Add);
-        scope.UseTablesOf(state);
+        scope.Schema.Tables?.All.ToList().ForEach(state.Tables.Add);
+        scope.Schema.UseTablesOf(state);
     }
 
     public async Task<GeoError?> BeginAsync(TableEvent change)

@@ -20,7 +20,7 @@ internal sealed class RollbackCounters(GatewayServices core, OpenTransaction tra
     /// <summary>Sets the next value in the savepoints that have a pending write of the counter. Returns the stored counters.</summary>
     public List<SequenceCounter> SetPendingAndFindStored(decimal next)
     {
-        var savepoints = transaction.Savepoints;
+        var savepoints = transaction.Savepoints.All;
         var counters = savepoints.ConvertAll(savepoint => CounterIn(savepoint.Mark.Definitions));
         var committed = CounterIn(ImmutableSortedDictionary<long, TableInfo>.Empty);
         Key[] keys = [.. RewrittenCounters().Select(static counter => counter.Key), present.Key];
@@ -37,7 +37,7 @@ internal sealed class RollbackCounters(GatewayServices core, OpenTransaction tra
             if (mark.Writes.Find(counter.Key) is { } pending)
             {
                 var writes = mark.Writes.With(counter.Key, pending with { Value = SequenceCounter.Encode(next) });
-                savepoints[i] = (name, mark with { Writes = writes }, locks);
+                savepoints[i] = new(name, mark with { Writes = writes }, locks);
             }
             else
             {

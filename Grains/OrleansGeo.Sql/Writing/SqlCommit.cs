@@ -26,7 +26,7 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     public async ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(
         RequestName name, Key? anchor, HlcTimestamp? notBefore = null)
     {
-        scope.UseTablesOf(state);
+        scope.Schema.UseTablesOf(state);
         if (Locks?.Follower is { Followed.Committed.IsCompleted: true } follower && await follower.AwaitCommitAsync(scope) is { } failed)
         {
             return (default, [], failed);
@@ -99,7 +99,7 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
         }
 
         OpenBody body;
-        if (state.Writes.Count + state.Rows.Count <= KeysOnThreadMax)
+        if (state.Writes.Count + state.Reads.Rows.Count <= KeysOnThreadMax)
         {
             body = MakeBody();
         }

@@ -43,7 +43,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
         IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
         (_reads, _state, _truncated) = (new(_core, _rows.TransactionReads), state, run.Prepared.Plan.Truncated);
         _state.Fence ??= run.Request.Advisory is { } advisory ? advisory.ConfirmAsync : null;
-        _scope.UseTablesOf(_state);
+        _scope.Schema.UseTablesOf(_state);
         foreach (var table in run.Prepared.Plan.Tables)
         {
             _scope.AddTable(table);
@@ -69,7 +69,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public bool IsBlind { get; }
 
     /// <summary>True if the statement needs <see cref="ConcurrentInserts"/>.</summary>
-    public bool RefusesNewMatches => _insertsByMerge && Snapshot is null && _state.Statement is { ForgetsQueries: true };
+    public bool RefusesNewMatches => _insertsByMerge && Snapshot is null && _state.Reads.Statement is { ForgetsQueries: true };
 
     public OpenTransaction State => _state;
 
@@ -84,19 +84,19 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>True if the client gets the results of the statement before the commit.</summary>
     public bool ShowsResults => _state.RandomKeys is { AreResultsHeld: false } && !PlantedBug.Is(RandomKeys.BugTrustsShown);
 
-    public bool HasAssumed => IsBlind || _state.HasAssumed;
+    public bool HasAssumed => IsBlind || _state.Reads.HasAssumed;
 
     /// <summary>The estimated memory of its reads and writes.</summary>
     public long Bytes => _state.Bytes;
 
     /// <summary>A key of each partition, at least, from which its results may show a row.</summary>
     public IEnumerable<Key> KeysSeen => _state.Writes.Select(static write => write.Key)
-        .Concat(_state.Rows.Where(static row => row.Value.Version != HlcTimestamp.Zero).Select(static row => row.Key))
-        .Concat(_state.Spans.All.Select(static span => span.Start));
+        .Concat(_state.Reads.Rows.Where(static row => row.Value.Version != HlcTimestamp.Zero).Select(static row => row.Key))
+        .Concat(_state.Reads.Spans.All.Select(static span => span.Start));
 
     private ForeignKeyEnforcer Enforcer => new(_core, _rows.TransactionReads, _rows.Reads);
 
-    private bool HasReadTooMuch => _state.ScannedRows + _state.Rows.Count > RowsReadMax;
+    private bool HasReadTooMuch => _state.Reads.ScannedRows + _state.Reads.Rows.Count > RowsReadMax;
 
     /// <summary>True if an error has ended only this attempt.</summary>
     public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;

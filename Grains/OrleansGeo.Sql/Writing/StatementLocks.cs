@@ -22,9 +22,9 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     /// <param name="strength">The strength of these locks if the read has one span; else null.</param>
     public ReadScope BeginRead(RowLocking locking, LockStrength? strength)
     {
-        state.Statement!.Purpose = locking == RowLocking.SkipLocked ? ReadPurpose.Queue : ReadPurpose.Query;
+        state.Reads.Statement!.Purpose = locking == RowLocking.SkipLocked ? ReadPurpose.Queue : ReadPurpose.Query;
         _candidates = locking == RowLocking.Wait && strength != LockStrength.KeyShare ? strength : null;
-        return new(this, state.Statement);
+        return new(this, state.Reads.Statement);
     }
 
     /// <summary>Locks and reads keys in one call, before it is known whether their rows match.</summary>
@@ -78,7 +78,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             }
             else if (!write.IsNewEverywhere)
             {
-                state.AssumeRandom(write.NewPlace(caller), write.Row.Table, write.Row.Key);
+                state.Reads.AssumeRandom(write.NewPlace(caller), write.Row.Table, write.Row.Key);
             }
         }
 
@@ -101,7 +101,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
     public async ValueTask<GeoError?> LockEntriesAsync(RequestState scope)
     {
-        var all = state.Statement!.TakeWritten();
+        var all = state.Reads.Statement!.TakeWritten();
         if (all is [] || (all is [var only] && !NeedsLock(only)))
         {
             return null;
@@ -117,7 +117,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
 
             foreach (var keys in written.Where(NeedsLock).Distinct().GroupBy(StrengthOf))
             {
-                var rows = keys.ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
+                var rows = keys.ToDictionary(static key => key, key => (state.Reads.Rows[key].Table, state.Reads.Rows[key].Key));
                 if ((await Transaction.LockAsync(scope, rows, new(keys.Key), isNeeded: true)).Error is { } error)
                 {
                     return error;
@@ -139,7 +139,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         state.Writes.Find(written) is { IsEntry: false, Value: null } ? LockStrength.Update : LockStrength.NoKeyUpdate;
 
     private bool NeedsLock(Key written) => holder.Locks.FindGranted(written, StrengthOf(written)) is null
-        && state.Rows.GetValueOrDefault(written) is { IsAssumed: false } && state.Writes.ContainsKey(written);
+        && state.Reads.Rows.GetValueOrDefault(written) is { IsAssumed: false } && state.Writes.ContainsKey(written);
 
     // An optimistic transaction, and one in a cluster that is being upgraded, locks only the rows.
     private bool ConcernsKeys(TableInfo table, LockStrength strength) => state.Locks is not null
@@ -154,7 +154,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         }
 
         // A key that is taken here needs no other region to fail.
-        return await Transaction.Keys.ReserveAsync(scope, Named(rows.Where(one => state.Kept(one.Place)?.Value is null)
+        return await Transaction.Keys.ReserveAsync(scope, Named(rows.Where(one => state.Reads.Kept(one.Place)?.Value is null)
             .SelectMany(static one => one.Row.Places, static (one, place) => (one.Row, place))));
     }
 

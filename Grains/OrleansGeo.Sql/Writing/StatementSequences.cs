@@ -51,7 +51,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         if (RestartedNextOf(counter) is null)
         {
             // The end of a draft gives its tables new versions anyway.
-            var isCached = counter.Block > 1 && run.Scope.Draft?.Has(table.Id) != true;
+            var isCached = counter.Block > 1 && run.Scope.Schema.Draft?.Has(table.Id) != true;
             Require(await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled));
             if (isCached)
             {
@@ -116,7 +116,8 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
 
     // Returns the stored counters that the caller must still move.
     private IReadOnlyList<SequenceCounter> FollowForRollback(SequenceCounter counter, decimal next) =>
-        (transaction?.State ?? (run.Scope.Draft as CatalogDraft)?.Transaction) is { } state && RollbackCounters.MayExist(state, counter)
+        (transaction?.State ?? (run.Scope.Schema.Draft as CatalogDraft)?.Transaction) is { } state
+        && RollbackCounters.MayExist(state, counter)
             ? new RollbackCounters(run.Core, state, counter).SetPendingAndFindStored(next)
             : Array.Empty<SequenceCounter>();
 
@@ -139,7 +140,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     private RequestState ScopeOf(SequenceCounter former)
     {
         var part = run.Scope.Fork();
-        part.ForgetTables();
+        part.Schema.ForgetTables();
         part.AddTable(former.Table);
         return part;
     }

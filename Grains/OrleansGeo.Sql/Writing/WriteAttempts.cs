@@ -138,7 +138,7 @@ internal sealed class WriteAttempts(PartRun run)
         {
             // The clock is above all that the earlier attempts have met.
             state.ReadAt = HlcTimestamp.Later(HlcTimestamp.Later(snapshot.At, run.Core.Host.Clock), run.Prepared.Plan.FilledAt);
-            state.Pinned = BlockSnapshot.PinnableOf(run.Core.View, run.Prepared.Plan.Tables, snapshot).ToHashSet();
+            state.FirstReads.Pinned = BlockSnapshot.PinnableOf(run.Core.View, run.Prepared.Plan.Tables, snapshot).ToHashSet();
         }
 
         var transaction = new SqlTransaction(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
@@ -161,7 +161,7 @@ internal sealed class WriteAttempts(PartRun run)
                 await transaction.SetModeAsync(keys: null, isDeferred: false);
             }
 
-            state.Pinned = null;
+            state.FirstReads.Pinned = null;
             await (locking?.EndStatementAsync(hasFailed: false) ?? default);
         }
         catch (StoreFailedException failure) when (LockErrors.IsDeadlock(failure.Error))

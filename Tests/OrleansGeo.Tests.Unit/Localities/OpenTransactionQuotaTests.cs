@@ -75,7 +75,7 @@ public sealed class OpenTransactionQuotaTests
         {
             var stored = new byte[keyChars + 12];
             BitConverter.TryWriteBytes(stored, i);
-            transaction.AddRow(new(stored), new("t", [Datum.FromString(new string('k', keyChars))], new(1)));
+            transaction.Reads.AddRow(new(stored), new("t", [Datum.FromString(new string('k', keyChars))], new(1)));
         }
 
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;

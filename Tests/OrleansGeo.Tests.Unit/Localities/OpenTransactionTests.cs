@@ -34,11 +34,11 @@ public sealed class OpenTransactionTests
     public void The_first_read_of_a_range_sets_the_limit_for_its_halves()
     {
         var transaction = Begun();
-        Assert.Equal(HlcTimestamp.Max, transaction.IgnoredAbove(Span(1, 9)));
-        transaction.NoteRead(Span(1, 9), new(50));
-        transaction.NoteRead(Span(1, 5), new(60));
-        Assert.All([Span(1, 9), Span(1, 5), Span(5, 9)], span => Assert.Equal(new(50), transaction.IgnoredAbove(span)));
-        Assert.Equal(HlcTimestamp.Max, transaction.IgnoredAbove(Span(5, 10)));
+        Assert.Equal(HlcTimestamp.Max, transaction.FirstReads.IgnoredAbove(Span(1, 9)));
+        transaction.FirstReads.Add(Span(1, 9), new(50));
+        transaction.FirstReads.Add(Span(1, 5), new(60));
+        Assert.All([Span(1, 9), Span(1, 5), Span(5, 9)], span => Assert.Equal(new(50), transaction.FirstReads.IgnoredAbove(span)));
+        Assert.Equal(HlcTimestamp.Max, transaction.FirstReads.IgnoredAbove(Span(5, 10)));
     }
 
     [Fact]
@@ -48,16 +48,17 @@ public sealed class OpenTransactionTests
         for (var i = 0; i < 40_000; i++)
         {
             var key = new Key([1, (byte)(i >> 8), (byte)i]);
-            Assert.Equal(HlcTimestamp.Max, transaction.IgnoredAbove(key));
-            transaction.NoteRead(key, new(50));
-            transaction.NoteRead(key, new(60));
-            Assert.Equal(new(50), transaction.IgnoredAbove(key));
+            Assert.Equal(HlcTimestamp.Max, transaction.FirstReads.IgnoredAbove(key));
+            transaction.FirstReads.Add(key, new(50));
+            transaction.FirstReads.Add(key, new(60));
+            Assert.Equal(new(50), transaction.FirstReads.IgnoredAbove(key));
         }
 
-        Assert.Equal(0, transaction.SpansSearched);
+        Assert.Equal(0, transaction.FirstReads.SpansSearched);
         Assert.InRange(ProcessorTime.OfThread - before, TimeSpan.Zero, TimeSpan.FromSeconds(5));
-        transaction.NoteRead(Span(1, 2), new(70));
-        Assert.Equal((new(50), new(70)), (transaction.IgnoredAbove(new Key([1, 0, 0])), transaction.IgnoredAbove(new Key([1, 255, 255]))));
+        transaction.FirstReads.Add(Span(1, 2), new(70));
+        Assert.Equal(new(50), transaction.FirstReads.IgnoredAbove(new Key([1, 0, 0])));
+        Assert.Equal(new(70), transaction.FirstReads.IgnoredAbove(new Key([1, 255, 255])));
     }
 
     [Fact]
@@ -65,9 +66,9 @@ public sealed class OpenTransactionTests
     {
         var transaction = Begun();
         var (kept, gone, came, blind) = (new Key([4]), new Key([3]), new Key([2]), new Key([1]));
-        transaction.AddRow(kept, new("t", [], new(7)));
-        transaction.AddRow(gone, new("t", [], new(8)));
-        transaction.AddRow(came, new("t", [], HlcTimestamp.Zero));
+        transaction.Reads.AddRow(kept, new("t", [], new(7)));
+        transaction.Reads.AddRow(gone, new("t", [], new(8)));
+        transaction.Reads.AddRow(came, new("t", [], HlcTimestamp.Zero));
         transaction.Writes = transaction.Writes
             .With(blind, Row([1], 2)).With(gone, Row(null, 0)).With(came, Row(null, 1));
         var plan = transaction.Plan();
@@ -110,20 +111,20 @@ public sealed class OpenTransactionTests
         var transaction = Begun();
         for (var i = 0; i < GeoLimits.SavepointsMax; i++)
         {
-            Assert.True(transaction.TryAddSavepoint($"s{i}"));
+            Assert.True(transaction.Savepoints.TryAdd($"s{i}"));
         }
 
-        Assert.False(transaction.TryAddSavepoint("more"));
+        Assert.False(transaction.Savepoints.TryAdd("more"));
         transaction.Writes = transaction.Writes.With(new([1]), Row([1], 0));
-        Assert.True(transaction.TryAddSavepoint("s0"));
+        Assert.True(transaction.Savepoints.TryAdd("s0"));
         transaction.Writes = WriteBuffer.Empty;
-        Assert.True(transaction.TryRollBackTo("s0"));
+        Assert.True(transaction.Savepoints.TryRollBackTo("s0"));
         Assert.Single(transaction.Writes);
 
         // This savepoint was created last, so returning to an earlier one removes it.
-        Assert.True(transaction.TryRollBackTo("s1"));
+        Assert.True(transaction.Savepoints.TryRollBackTo("s1"));
         Assert.Empty(transaction.Writes);
-        Assert.False(transaction.TryRollBackTo("s0"));
+        Assert.False(transaction.Savepoints.TryRollBackTo("s0"));
     }
 
     [Fact]
@@ -132,8 +133,8 @@ public sealed class OpenTransactionTests
         var transaction = Begun();
         Assert.Equal(0, transaction.Bytes);
         transaction.Writes = transaction.Writes.With(new([1]), Row(new byte[GeoLimits.TransactionBytesMax], 0));
-        Assert.True(transaction.TryAddSavepoint("a") && transaction.TryAddSavepoint("b") && transaction.TryAddSavepoint("c"));
-        Assert.False(transaction.TryAddSavepoint("d"));
+        Assert.True(transaction.Savepoints.TryAdd("a") && transaction.Savepoints.TryAdd("b") && transaction.Savepoints.TryAdd("c"));
+        Assert.False(transaction.Savepoints.TryAdd("d"));
         Assert.InRange(transaction.Bytes, 4L * GeoLimits.TransactionBytesMax, (4L * GeoLimits.TransactionBytesMax) + 2_000);
         transaction.Clear();
         Assert.Equal(0, transaction.Bytes);

@@ -40,9 +40,9 @@ internal sealed class KeyLocks(
             }
         }
 
-        if (locks.HasNewExclusion && transaction.Statement!.ForgetsQueries && !PlantedBug.Is(BugMissesNewChildren))
+        if (locks.HasNewExclusion && transaction.Reads.Statement!.ForgetsQueries && !PlantedBug.Is(BugMissesNewChildren))
         {
-            transaction.ForgetFirstReads();
+            transaction.FirstReads.Forget();
         }
 
         locks.HasNewExclusion = false;
@@ -69,7 +69,7 @@ internal sealed class KeyLocks(
         }
 
         var indexes = table.Referrers.Select(one => ReferencedKey.Find(table, one.ColumnIds)?.Index).OfType<RowIndex>().Distinct();
-        var entries = EntriesOf(indexes, taken.Keys.Select(row => transaction.Seen(found[row])));
+        var entries = EntriesOf(indexes, taken.Keys.Select(row => transaction.Writes.Seen(found[row])));
         (skipped, error) = await ExcludeChildrenAsync(scope, table, NamesOf(entries, wanted), waiting, isNeeded: false);
         SkipRowsOf(entries, waiting);
         foreach (var (key, row) in taken.Keys.Select(static row => (row, row)).Concat(entries))
@@ -78,9 +78,9 @@ internal sealed class KeyLocks(
             {
                 locks.Need(holder.Locks.FindGranted(key, LockStrength.Update));
             }
-            else if (transaction.Statement!.HasAdded(key))
+            else if (transaction.Reads.Statement!.HasAdded(key))
             {
-                transaction.Statement.NoteUnused(key);
+                transaction.Reads.Statement.NoteUnused(key);
             }
         }
 
@@ -131,7 +131,7 @@ internal sealed class KeyLocks(
     public async Task<GeoError?> ReserveAsync(RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> places)
     {
         Key[] keys = [.. places.Keys.Where(key => holder.Locks.FindGranted(key, LockStrength.Share) is null).Order()];
-        if (keys.Length == 0 || !transaction.Statement!.ForgetsQueries || PlantedBug.Is(BugReservesNothing))
+        if (keys.Length == 0 || !transaction.Reads.Statement!.ForgetsQueries || PlantedBug.Is(BugReservesNothing))
         {
             return null;
         }

@@ -223,7 +223,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
     private async ValueTask<CallEnd> AskAsync(RequestState scope, Grantor grantor, ImmutableArray<Key> keys, bool waits)
     {
         var started = core.Host.Time.GetTimestamp();
-        (holder.Origin, holder.AskedAt) = (scope.Origin, started);
+        (holder.Origin, holder.AskedAt) = (scope.Whole.Origin, started);
         Task<bool>? isVictim = null;
         RowLock? met = null;
         try
@@ -242,7 +242,8 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
                     end = await new RangeRequestSender(core, scope, keys[0], before: false, call).RunAsync();
                 }
 
-                var node = grantor.Node.IsSome ? grantor.Node : end.Outcome is null ? core.LeaseholderHint(grantor.Range) : scope.ServedBy;
+                var node = grantor.Node.IsSome ? grantor.Node
+                    : end.Outcome is null ? core.LeaseholderHint(grantor.Range) : scope.Cost.ServedBy;
                 holder.NoteGrantor(node);
                 if (!waits || end.Outcome is not RangeOutcome.RowsLocked { Locks: [var blocking, ..] } locked)
                 {
@@ -280,7 +281,7 @@ internal readonly struct LockCalls(GatewayServices core, LockHolder holder, Lock
         }
 
         var result = await core.Host.CallAsync(node, SystemKeys.RangeId, call with { IsForNode = true }, s_nodeTimeout, scope.Cancellation);
-        scope.AddHops(result.Path);
+        scope.Cost.AddHops(result.Path);
         return new(
             result.Outcome is RangeOutcome.RowsLocked locked
                 ? new RangeOutcome.RowsLocked([.. locked.Locks.Select(one => one with { OnNode = node })])

@@ -54,9 +54,9 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         transaction.Locks = transaction.Nearby is null && ParentLocks.AreTaken ? this : null;
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
         {
-            transaction.ForgetFirstReads();
+            transaction.FirstReads.Forget();
             var now = HlcTimestamp.Earlier(core.Host.WallTime, core.Host.Clock);
-            if (!transaction.HasReadsToRefresh && transaction.ReadAt < now && now < transaction.ExpiresAt)
+            if (!transaction.Reads.NeedRefresh && transaction.ReadAt < now && now < transaction.Reads.ExpiresAt)
             {
                 transaction.ReadAt = now;
             }
@@ -83,7 +83,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         var (taken, areKept) = (skipped.Count == 0 ? rows : Without(rows, skipped), true);
         foreach (var (key, _) in taken)
         {
-            areKept &= transaction.TryUseKept(key);
+            areKept &= transaction.Reads.TryUseKept(key);
             _locks.Need(isNeeded ? holder.Locks.FindGranted(key, request.Strength) : null);
         }
 
@@ -93,16 +93,16 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
 
         // This read shows no row. If it removed an expired one, the write that replaces this row would conflict.
-        transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
+        transaction.Reads.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
         var (_, unread) = await reads.ReadAsync(scope, transaction, taken);
-        transaction.ExpiredInStep = null;
+        transaction.Reads.ExpiredInStep = null;
         return (skipped, unread);
     }
 
     /// <summary>Marks a row as needed if it is already locked and read. Returns false if the caller must lock it.</summary>
     public bool TryNeed(Key key, LockStrength strength)
     {
-        var isLocked = transaction.Nearby is null && !MustAskFor(key, strength) && transaction.TryUseKept(key);
+        var isLocked = transaction.Nearby is null && !MustAskFor(key, strength) && transaction.Reads.TryUseKept(key);
         _locks.Need(isLocked ? holder.Locks.FindGranted(key, strength) : null);
         return isLocked;
     }
@@ -120,7 +120,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <summary>Takes back the reads and writes of a statement after a conflict. Returns null if it can run again.</summary>
     public async Task<GeoError?> RestartStatementAsync(RequestState scope)
     {
-        transaction.Statement!.ForgetAll();
+        transaction.Reads.Statement!.ForgetAll();
         transaction.ReturnTo(_before);
         _statement.Begin(_isReadCommitted);
         _locks.Restart(holder.Locks);
@@ -164,8 +164,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         var released = later.FindAll(one => isReleased?.Invoke(one.Lock.Key) != false);
         _kept.RemoveRange(_kept.Count - later.Count, later.Count);
         _kept.AddRange(later.Where(one => isReleased?.Invoke(one.Lock.Key) == false));
-        released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Lock.Key));
-        released.ForEach(one => transaction.NoteReleased(one.Lock.Key));
+        released.FindAll(static one => one.MayForget).ForEach(one => transaction.Reads.ForgetRow(one.Lock.Key));
+        released.ForEach(one => transaction.Reads.NoteReleased(one.Lock.Key));
         holder.Release([.. released.Select(static one => one.Lock)]);
     }
 
@@ -178,7 +178,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         if (PlantedBug.Is(BugTrustsLocks))
         {
             Array.ForEach(
-                [.. transaction.LockedRows.Where(key => transaction.Writes.Find(key) is not { Value: null })], transaction.ForgetRow);
+                [.. transaction.Reads.LockedRows.Where(key => transaction.Writes.Find(key) is not { Value: null })],
+                transaction.Reads.ForgetRow);
             return ([], null);
         }
 
@@ -188,8 +189,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
 
         var unwritten = await core.RunAsync(
-            transaction.LockedRows.Count > LockCalls.KeysPerCall,
-            () => transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order().ToArray());
+            transaction.Reads.LockedRows.Count > LockCalls.KeysPerCall,
+            () => transaction.Reads.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order().ToArray());
         var granted = ImmutableArray.CreateBuilder<Key>();
         foreach (var keys in unwritten.Chunk(LockCalls.KeysPerCall))
         {
@@ -201,12 +202,12 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
             foreach (var key in keys)
             {
-                if (found[key].Version != transaction.Rows[key].Version)
+                if (found[key].Version != transaction.Reads.Rows[key].Version)
                 {
                     return ([], OpenTransactionErrors.RowChanged(core.View, transaction, key));
                 }
 
-                transaction.SetLocked(key, false);
+                transaction.Reads.SetLocked(key, false);
             }
 
             granted.AddRange(keys.Where(key => holder.Locks.HasGrant(key)));
@@ -286,7 +287,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             _locks.Ask(new(key, request.Strength));
         }
 
-        var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
+        var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Whole.Session);
         request = request with { ReadAt = at };
         var locking = Follower.TryBegin(keys, request)
             ? Follower.LockAsync(scope, keys, rows[keys[0]], request)
@@ -302,14 +303,15 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
 
     // A key that is taken as free is random, or belongs to an attempt that its commit checks.
     private bool MustAskFor(Key key, LockStrength strength) =>
-        transaction.Nearby is null && transaction.Rows.GetValueOrDefault(key) is var read
+        transaction.Nearby is null && transaction.Reads.Rows.GetValueOrDefault(key) is var read
         && read is not { IsAssumed: true } && (read is null || holder.Locks.FindGranted(key, strength) is null);
 
     // A written row needs no lock: its write waits for the holder, and gets a timestamp above the commit of that holder.
     private async Task<(ImmutableArray<Key> Unwritten, GeoError? Error)> LockLateAsync(RequestState scope, HashSet<KeyLock> wanted)
     {
         var locks = await core.RunAsync(wanted.Count > LockCalls.KeysPerCall, () => wanted
-            .Where(one => transaction.Rows.GetValueOrDefault(one.Key) is { IsAssumed: false } && !transaction.IsCheckedByWrite(one.Key))
+            .Where(one => transaction.Reads.Rows.GetValueOrDefault(one.Key) is { IsAssumed: false }
+                && !transaction.IsCheckedByWrite(one.Key))
             .Order().DistinctBy(static one => one.Key).ToArray());
         foreach (var keys in PlantedBug.Is(BugTakesNoLateLocks) ? [] : locks.GroupBy(static one => one.Strength, static one => one.Key))
         {
@@ -330,7 +332,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     // Returns the locks to release.
     private ImmutableArray<KeyLock> KeepNeeded(bool hasFailed)
     {
-        var statement = transaction.Statement!;
+        var statement = transaction.Reads.Statement!;
         if (hasFailed && _isReadCommitted)
         {
             statement.ForgetAll();
@@ -341,7 +343,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         }
 
         transaction.ReturnTo(hasFailed ? _before : transaction.Mark);
-        transaction.Statement = null;
+        transaction.Reads.Statement = null;
         List<KeyLock>? released = null;
         foreach (var one in _locks.InOrder())
         {
@@ -358,7 +360,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
                 // A reservation has no grant, so its read is checked like any other.
                 if (one.Strength != LockStrength.Share || holder.Locks.GrantOf(one) is not null)
                 {
-                    transaction.SetLocked(one.Key, true);
+                    transaction.Reads.SetLocked(one.Key, true);
                 }
 
                 _kept.Add((one, _isReadCommitted && statement.HasAdded(one.Key)));
@@ -386,7 +388,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         {
             // No restart can help if an earlier statement had locked the row.
             var conflict = OpenTransactionErrors.RowChanged(core.View, transaction, changed);
-            _lost = transaction.LockedRows.Contains(changed) ? conflict : null;
+            _lost = transaction.Reads.LockedRows.Contains(changed) ? conflict : null;
             return conflict;
         }
 
@@ -400,9 +402,9 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             foreach (var found in answer.ReadAt == latest ? answer.Rows : [])
             {
                 var mayExpire = transaction.Tables.HasExpiry && transaction.Tables.ExpiringTableOf(found.Key) is not null;
-                if (!mayExpire && transaction.Rows.Count < transaction.Limits.ReadsMax)
+                if (!mayExpire && transaction.Reads.Rows.Count < transaction.Limits.ReadsMax)
                 {
-                    transaction.AddRow(found.Key, new(rows[found.Key].Table, rows[found.Key].Key, found.Version), found.Value);
+                    transaction.Reads.AddRow(found.Key, new(rows[found.Key].Table, rows[found.Key].Key, found.Version), found.Value);
                 }
             }
         }
@@ -416,7 +418,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         {
             foreach (var found in answer.Rows)
             {
-                if (transaction.Rows.TryGetValue(found.Key, out var read) && read.Version != found.Version)
+                if (transaction.Reads.Rows.TryGetValue(found.Key, out var read) && read.Version != found.Version)
                 {
                     return found.Key;
                 }

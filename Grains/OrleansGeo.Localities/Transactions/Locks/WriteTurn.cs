@@ -64,7 +64,7 @@ internal sealed class WriteTurn(GatewayServices core, HlcTimestamp began)
     /// <summary>Waits for the children of the global parents that some writes remove. No range knows their locks.</summary>
     public static async ValueTask<GeoError?> AwaitChildrenAsync(GatewayServices core, RequestState scope, ImmutableArray<KeyWrite> writes)
     {
-        if (scope.Tables?.All.Any(ParentLocks.IsGlobal) != true || !ParentLocks.AreTaken)
+        if (scope.Schema.Tables?.All.Any(ParentLocks.IsGlobal) != true || !ParentLocks.AreTaken)
         {
             return null;
         }

@@ -29,12 +29,12 @@ internal static class CommitPlans
     public static ImmutableArray<KeySpan> SpansToCommit(this OpenTransaction transaction)
     {
         var (pieces, countMax) = (new List<KeySpan>(), transaction.Limits.RefreshedSpansMax);
-        foreach (var span in transaction.Spans.All)
+        foreach (var span in transaction.Reads.Spans.All)
         {
             var start = span.Start;
             foreach (var (key, row) in transaction.Writes.In(span))
             {
-                if (transaction.Rows.ContainsKey(key) && transaction.WriteOf(key, row) is not null)
+                if (transaction.Reads.Rows.ContainsKey(key) && transaction.WriteOf(key, row) is not null)
                 {
                     pieces.Add(new(start, key));
                     start = key.Successor;
@@ -45,14 +45,14 @@ internal static class CommitPlans
         }
 
         pieces.RemoveAll(static span => span.IsEmpty);
-        return pieces.Count <= countMax ? [.. pieces] : ScannedSpans.Cover(transaction.Spans.All, countMax);
+        return pieces.Count <= countMax ? [.. pieces] : ScannedSpans.Cover(transaction.Reads.Spans.All, countMax);
     }
 
     // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.
     private static ImmutableArray<KeyWrite> WritesOf(OpenTransaction transaction)
     {
-        var (buffer, locked) = (transaction.Writes, transaction.LockedRows);
-        Key? busiest = locked.Count == 0 ? null : locked.MaxBy(key => (transaction.Rows[key].Version, buffer.Find(key)?.Order, key));
+        var (buffer, locked) = (transaction.Writes, transaction.Reads.LockedRows);
+        Key? busiest = locked.Count == 0 ? null : locked.MaxBy(key => (transaction.Reads.Rows[key].Version, buffer.Find(key)?.Order, key));
         var (writes, order, count) = (new KeyWrite[buffer.Count], new (long Order, int Position)[buffer.Count], 0);
         foreach (var (key, row) in buffer)
         {
@@ -70,8 +70,8 @@ internal static class CommitPlans
 
     private static ImmutableArray<KeyCheck> ChecksOf(OpenTransaction transaction)
     {
-        var checks = ImmutableArray.CreateBuilder<KeyCheck>(transaction.Rows.Count);
-        foreach (var (key, row) in transaction.Rows)
+        var checks = ImmutableArray.CreateBuilder<KeyCheck>(transaction.Reads.Rows.Count);
+        foreach (var (key, row) in transaction.Reads.Rows)
         {
             checks.Add(KeyCheck.AsFound(key, row.Version));
         }

@@ -84,7 +84,7 @@ internal sealed class DatabaseUse(GatewayServices core)
             var call = scope.Fork(s_callTimeout);
             IGeoStore peer = new PeerStore(core, call, node);
             var answer = await peer.GetDatabaseUsageAsync(database, new(call.Remaining), scope.Cancellation);
-            scope.AddHops(call.Path);
+            scope.Cost.AddHops(call.Cost.Path);
             if (answer.IsOk)
             {
                 return answer.Value.IsInUse;

@@ -56,4 +56,7 @@ internal static class HeapSize
         DatumType.Uuid => GuidBytes,
         _ => 0,
     };
+
+    /// <summary>Returns the size of a span in a collection.</summary>
+    public static long EntryOf(KeySpan span) => EntryBytes + Of(span.Start) + Of(span.End);
 }

@@ -24,14 +24,14 @@ internal sealed class OpenBody : ITransactionBody
         References = ReferenceChecks.Of(transaction, Plan.Keys);
         ReadOnlyKeys = Plan.KeyCount == Plan.Keys.Length ? [] : [.. Plan.Checks.Select(static check => check.Key).Except(Plan.Keys)];
         Spans = transaction.SpansToCommit();
-        _writesReadRow = Plan.Keys.Any(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
+        _writesReadRow = Plan.Keys.Any(key => transaction.Reads.Rows.GetValueOrDefault(key) is { IsAssumed: false });
     }
 
     public WritePlan Plan { get; }
 
     public bool IsStrict => _transaction.IsStrict;
 
-    public HlcTimestamp ExpiresAt => _transaction.ExpiresAt;
+    public HlcTimestamp ExpiresAt => _transaction.Reads.ExpiresAt;
 
     public ImmutableArray<Key> ReadOnlyKeys { get; }
 
@@ -53,7 +53,7 @@ internal sealed class OpenBody : ITransactionBody
         // closed. A strict transaction checks its reads again in any case once the writes are locked. If that has failed, find out why.
         var readAt = _transaction.ReadAt ?? at;
         var isNow = at.WallMillis - readAt.WallMillis < _core.Host.ClosedTargetMs / 2 && !_writesReadRow;
-        var found = ReadOnlyKeys.ToDictionary(key => key, key => new FoundValue(key, _transaction.Rows[key].Version, null));
+        var found = ReadOnlyKeys.ToDictionary(key => key, key => new FoundValue(key, _transaction.Reads.Rows[key].Version, null));
 
         // Writes at the timestamp of old reads would be refused by a range that has collected its versions up to there.
         var isFirst = !_wasCalled && at.WallMillis - readAt.WallMillis < GeoLimits.KeepVersionsMin.TotalMilliseconds / 2;
@@ -105,7 +105,7 @@ internal sealed class OpenBody : ITransactionBody
     {
         if (refused with { IsRecorded = false } == RangeOutcome.Refused.RowExpires)
         {
-            return OpenTransactionErrors.RowExpired(_core.View, _transaction, _transaction.FirstToExpire);
+            return OpenTransactionErrors.RowExpired(_core.View, _transaction, _transaction.Reads.FirstToExpire);
         }
 
         if (refused.Reason is RefusalReason.EntryTooLarge or RefusalReason.TooLarge)
@@ -120,7 +120,7 @@ internal sealed class OpenBody : ITransactionBody
         }
 
         var key = Plan.Checks[refused.Position].Key;
-        return _transaction.LockedRows.Contains(key) || LockedKeys.Contains(key)
+        return _transaction.Reads.LockedRows.Contains(key) || LockedKeys.Contains(key)
             ? LockErrors.Lost(_core.View, key)
             : OpenTransactionErrors.RowChanged(_core.View, _transaction, key, new(refused.Current, NodeId.None));
     }
@@ -162,7 +162,7 @@ internal sealed class OpenBody : ITransactionBody
         ? Task.FromResult<GeoError?>(null)
         : _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), _transaction.ReadAt!.Value, to, !LockedKeys.IsEmpty);
 
-    private bool IsExpired(Key key) => _transaction.Rows.GetValueOrDefault(key) is { IsExpired: true };
+    private bool IsExpired(Key key) => _transaction.Reads.Rows.GetValueOrDefault(key) is { IsExpired: true };
 
     /// <summary>A refusal of which no single row is known to be the cause.</summary>
     public static RangeOutcome.Refused Changed { get; } = new(-1, RefusalReason.Check, HlcTimestamp.Zero);

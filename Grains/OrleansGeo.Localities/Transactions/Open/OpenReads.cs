@@ -31,8 +31,8 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         var (found, unknown, added) = (new Dictionary<Key, FoundValue>(rows.Count), default(List<Key>), 0);
         foreach (var (key, _) in rows)
         {
-            added += transaction.Rows.ContainsKey(key) ? 0 : 1;
-            if (transaction.Kept(key) is { } kept)
+            added += transaction.Reads.Rows.ContainsKey(key) ? 0 : 1;
+            if (transaction.Reads.Kept(key) is { } kept)
             {
                 found.Add(key, kept);
             }
@@ -42,7 +42,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             }
         }
 
-        if (transaction.Rows.Count + added > transaction.Limits.ReadsMax)
+        if (transaction.Reads.Rows.Count + added > transaction.Limits.ReadsMax)
         {
             return (null, OpenTransactionErrors.TooMany("reads", "the transaction reads too many rows", transaction.Limits.ReadsMax));
         }
@@ -59,12 +59,12 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             foreach (var key in unknown)
             {
                 var row = found[key] = stored[key];
-                transaction.AddRow(
-                    key, new(rows[key].Table, rows[key].Key, row.Version) { IsExpired = transaction.NoteExpiry(row) }, row.Value);
+                transaction.Reads.AddRow(
+                    key, new(rows[key].Table, rows[key].Key, row.Version) { IsExpired = transaction.Reads.NoteExpiry(row) }, row.Value);
             }
         }
 
-        transaction.NoteUsed(found.Count == 0 ? [] : found.Values);
+        transaction.Reads.NoteUsed(found.Count == 0 ? [] : found.Values);
         return (transaction.Tables.HasExpiry ? HideExpired(scope, transaction, found) : found, null);
     }
 
@@ -72,9 +72,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     public async ValueTask<(FoundValue? Found, GeoError? Error)> ReadAsync(
         RequestState scope, OpenTransaction transaction, Key place, string table, ImmutableArray<Datum> key)
     {
-        if (transaction.TryUseKept(place))
+        if (transaction.Reads.TryUseKept(place))
         {
-            return (transaction.Kept(place), null);
+            return (transaction.Reads.Kept(place), null);
         }
 
         var (found, error) =
@@ -124,17 +124,17 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     public async Task<GeoError?> MoveTimestampAsync(RequestState scope, OpenTransaction transaction, HlcTimestamp to)
     {
         core.Host.TryObserve(to);
-        if (to >= transaction.ExpiresAt)
+        if (to >= transaction.Reads.ExpiresAt)
         {
-            return OpenTransactionErrors.RowExpired(core.View, transaction, transaction.FirstToExpire);
+            return OpenTransactionErrors.RowExpired(core.View, transaction, transaction.Reads.FirstToExpire);
         }
 
-        if (transaction.HasUnlistedReads && to > transaction.ReadAt)
+        if (transaction.Reads.HasUnlisted && to > transaction.ReadAt)
         {
             return OpenTransactionErrors.RowChanged(core.View, transaction, key: null);
         }
 
-        if (transaction is { ReadAt: { } from, HasReadsToRefresh: true } && to > from && !PlantedBug.Is(BugMovesUnseen)
+        if (transaction is { ReadAt: { } from, Reads.NeedRefresh: true } && to > from && !PlantedBug.Is(BugMovesUnseen)
             && await RefreshAsync(scope, transaction, await AllReadsAsync(transaction), from, to, false) is { } error)
         {
             return error;
@@ -183,15 +183,15 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
         FoundValue Visible(FoundValue found)
         {
-            if (!transaction.Rows[found.Key].IsExpired)
+            if (!transaction.Reads.Rows[found.Key].IsExpired)
             {
                 return found;
             }
 
             // A step that writes removes the row as part of the transaction.
-            transaction.ExpiredInStep?.TryAdd(found.Key, found);
+            transaction.Reads.ExpiredInStep?.TryAdd(found.Key, found);
             var table = transaction.Tables.ExpiringTableOf(found.Key)!;
-            var isRemovedHere = transaction.ExpiredInStep is not null || transaction.Writes.ContainsKey(found.Key);
+            var isRemovedHere = transaction.Reads.ExpiredInStep is not null || transaction.Writes.ContainsKey(found.Key);
             return ExpiredRows.Visible(isRemovedHere ? null : scope, table, found, transaction.ReadAt!.Value);
         }
     }
@@ -206,9 +206,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     }
 
     // Only SQL reads more rows than a client may, and nothing else uses its transaction meanwhile.
-    private Task<ReadSet> AllReadsAsync(OpenTransaction transaction) => transaction.Rows.Count > GeoLimits.TransactionReadsMax
-        ? core.Host.ScanBesideAsync(transaction.AllReads)
-        : Task.FromResult(transaction.AllReads());
+    private Task<ReadSet> AllReadsAsync(OpenTransaction transaction) => transaction.Reads.Rows.Count > GeoLimits.TransactionReadsMax
+        ? core.Host.ScanBesideAsync(transaction.Reads.ToRefresh)
+        : Task.FromResult(transaction.Reads.ToRefresh());
 
     // Returns a table that was read at a timestamp whose versions it need not keep any more.
     private TableInfo? Outlived(ReadSet reads, HlcTimestamp at) => reads.Keys.Concat(reads.Spans.Select(static span => span.Start))
@@ -222,17 +222,17 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     {
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
-            var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
-            var read = await ReadRangesAsync(scope, transaction, keys, at, transaction.IgnoredAbove);
+            var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Whole.Session);
+            var read = await ReadRangesAsync(scope, transaction, keys, at, transaction.FirstReads.IgnoredAbove);
             if (read.Error is { } unread)
             {
                 return (null, unread);
             }
 
-            read.Ranges.ForEach(range => transaction.NoteRead(range.Held, range.Clock));
+            read.Ranges.ForEach(range => transaction.FirstReads.Add(range.Held, range.Clock));
             for (var i = 0; i < keys.Length; i++)
             {
-                transaction.NoteRead(keys[i], read.Clocks[i]);
+                transaction.FirstReads.Add(keys[i], read.Clocks[i]);
             }
 
             var later = read.ReadAt.Max();

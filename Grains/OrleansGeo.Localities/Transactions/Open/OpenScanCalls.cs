@@ -8,7 +8,7 @@ internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenT
         resume is not { } left ? span : descending ? new(left.End, span.End) : new(span.Start, left.Start);
 
     /// <summary>Returns null if the transaction may scan so many further spans.</summary>
-    public GeoError? CheckLimit(int spans) => transaction.Scans + spans > transaction.Limits.ReadsMax
+    public GeoError? CheckLimit(int spans) => transaction.Reads.Scans + spans > transaction.Limits.ReadsMax
         ? OpenTransactionErrors.TooMany("scan", "the transaction scans too many spans", transaction.Limits.ReadsMax)
         : null;
 
@@ -17,7 +17,7 @@ internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenT
     /// <param name="keys">A key of each span.</param>
     /// <param name="readableFrom">The oldest timestamp at which the indexes of the spans are complete.</param>
     public HlcTimestamp TimeToRead(RequestState scope, IEnumerable<Key> keys, HlcTimestamp readableFrom) =>
-        transaction.ReadAt ?? HlcTimestamp.Later(HlcTimestamp.Later(readableFrom, scope.Session), core.TimeToRead(keys));
+        transaction.ReadAt ?? HlcTimestamp.Later(HlcTimestamp.Later(readableFrom, scope.Whole.Session), core.TimeToRead(keys));
 
     /// <summary>
     /// Asks the first range of a scan. It replaces <see cref="RangeOperation.TransactionalScan.UpTo"/> by the timestamp above which the
@@ -30,8 +30,8 @@ internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenT
         while (true)
         {
             var range = core.Router.Find(core.View, route, before: scan.Descending);
-            var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(scan.Span));
-            var isPinned = transaction.IsPinnedAt(scan.Span.Start);
+            var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.FirstReads.IgnoredAbove(range.Span.Intersect(scan.Span));
+            var isPinned = transaction.FirstReads.IsPinnedAt(scan.Span.Start);
             upTo = isPinned ? HlcTimestamp.Zero : upTo;
             scan = scan with { UpTo = upTo };
             var end = await reads.ScanRangeAsync(scope, transaction, scan);

@@ -24,7 +24,8 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         Key? expired = null;
         foreach (var (page, _) in transaction.Tables.HasExpiry ? scans : [])
         {
-            page.OnTaken = row => expired = !transaction.Writes.ContainsKey(row.Key) && transaction.NoteExpiry(row) ? row.Key : expired;
+            page.OnTaken = row =>
+                expired = !transaction.Writes.ContainsKey(row.Key) && transaction.Reads.NoteExpiry(row) ? row.Key : expired;
         }
 
         KeySpan?[] left = [.. scans.Select(static scan => scan.Page.PlacesOf(scan.Span).Any() ? scan.Span : default(KeySpan?))];
@@ -91,7 +92,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
             return (null, error);
         }
 
-        var seen = there!.ToDictionary(static row => row.Key, row => transaction.Seen(row.Value));
+        var seen = there!.ToDictionary(static row => row.Key, row => transaction.Writes.Seen(row.Value));
         return ([.. scans.Zip(answers, (scan, answer) => scan.Page.Take(answer.Rows, answer.Resume, scan.Span, seen))], null);
     }
 
@@ -165,7 +166,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
             return false;
         }
 
-        transaction.NoteRead(read.Held, read.Clock);
+        transaction.FirstReads.Add(read.Held, read.Clock);
         if (read.ReadAt != transaction.ReadAt && !PlantedBug.Is(OpenReads.BugScansAtManyTimestamps))
         {
             return false;
@@ -183,8 +184,9 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
             return true;
         }
 
-        transaction.AddSpan(place.Covered, place.Rows.Length);
-        place.Rows = transaction.Overlay(place.Page.WithoutExpired(scope, place.Rows, read.ReadAt), place.Covered, place.Page.Descending);
+        transaction.Reads.AddSpan(place.Covered, place.Rows.Length);
+        var alive = place.Page.WithoutExpired(scope, place.Rows, read.ReadAt);
+        place.Rows = transaction.Writes.Overlay(alive, place.Covered, place.Page.Descending);
         return true;
     }
 

@@ -165,7 +165,7 @@ internal sealed class OpenSteps(
 
         // Generated values are derived from a new id for each step: a step that was executed is never executed again.
         var id = core.RandomId();
-        var caller = scope.Region ?? core.Host.Self.Region;
+        var caller = scope.Options.Region ?? core.Host.Self.Region;
         var writes = new StepWrite[given.Length];
         var isCostly = given.Length > 1 && Array.Exists(tables, static one => one.Table is { } table && CostlyWork.HasCostlyChecks(table));
         if (await core.RunAsync(isCostly, Map) is { } unmapped)
@@ -215,12 +215,12 @@ internal sealed class OpenSteps(
                 "bad-savepoint",
                 $"the name of a savepoint must have 1 to {GeoLimits.NameCharsMax} characters",
                 "name"))
-            : transaction.TryAddSavepoint(name) ? Ok(scope, transaction, new TransactionAnswer.Done())
+            : transaction.Savepoints.TryAdd(name) ? Ok(scope, transaction, new TransactionAnswer.Done())
             : Fail(scope, OpenTransactionErrors.TooMany(
                 "name", "the transaction has too many savepoints, or they hold too much data", GeoLimits.SavepointsMax));
 
     private static GeoResult<TransactionAnswer> RollBackTo(RequestState scope, OpenTransaction transaction, string name) =>
-        transaction.TryRollBackTo(name)
+        transaction.Savepoints.TryRollBackTo(name)
             ? Ok(scope, transaction, new TransactionAnswer.Done())
             : Fail(scope, new(GeoErrorKind.NotFound, "savepoint-not-found", $"the transaction has no savepoint {name}", "to"));
 
@@ -248,7 +248,7 @@ internal sealed class OpenSteps(
             if (transaction.IsInDoubt && GatewayServices.IsOutdated(made.Error))
             {
                 // The earlier commit may have succeeded before the table changed. Its outcome is found without a schema version.
-                scope.Tables = null;
+                scope.Schema.Tables = null;
                 made = await coordinator.RefuseUnlessCommittedAsync(OpenBody.Changed);
             }
 

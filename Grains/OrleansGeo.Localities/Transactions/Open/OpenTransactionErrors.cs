@@ -64,9 +64,9 @@ internal static class OpenTransactionErrors
 
         var facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", table.Spec.Name);
         facts = transaction.NamesWriters ? WithWriter(facts, view, writer) : facts;
-        if (indexId == TableKeys.PrimaryIndex || transaction.Rows.ContainsKey(key))
+        if (indexId == TableKeys.PrimaryIndex || transaction.Reads.Rows.ContainsKey(key))
         {
-            var row = string.Join('/', transaction.Rows.TryGetValue(key, out var read) ? read.Key : [.. columns]);
+            var row = string.Join('/', transaction.Reads.Rows.TryGetValue(key, out var read) ? read.Key : [.. columns]);
             return Conflict($"the row {row} of {table.Spec.Name} {what}") with { Facts = facts.Add("key", row) };
         }
 

@@ -45,7 +45,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         _incarnation ??= core.Host.Prng.NextUInt64();
         var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
         var source = scope.Options.Source is { } client ? client with { Span = null } : null;
-        var entry = new Entry(transaction, begin.Caller, core) { Origin = scope.Origin, Source = source };
+        var entry = new Entry(transaction, begin.Caller, core) { Origin = scope.Whole.Origin, Source = source };
         if (_registry.TryAdd(scope, entry, begin.CallerOpenMax) is { } refused)
         {
             return scope.Fail<TransactionBegun>(refused);
@@ -119,11 +119,11 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             return scope.Fail<TransactionAnswer>(OpenTransactionErrors.InDoubt());
         }
 
-        (entry.IsBusy, scope.Origin) = (true, entry.Origin);
+        (entry.IsBusy, scope.Whole.Origin) = (true, entry.Origin);
         try
         {
             // A transaction that reads at a given timestamp commits nothing, so it cannot depend on an outdated table.
-            (scope.Tables, scope.ReliesOnSchema) = (entry.State.AsOf is null ? entry.State.Tables : null, true);
+            scope.Schema.RelyOn(entry.State.AsOf is null ? entry.State.Tables : null);
             GeoResult<TransactionAnswer> result;
             if (!core.View.Drafts.IsEmpty && await AwaitTablesAsync(scope, entry.State, step) is { } closed)
             {
@@ -139,7 +139,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             Note(entry, step, result);
             if (result.IsOk && entry.State.AsOf is null)
             {
-                _rowUse.AddStep(entry.Use, entry.Database, step, scope.RoundTrips);
+                _rowUse.AddStep(entry.Use, entry.Database, step, scope.Cost.RoundTrips);
             }
 
             entry.Last = key is not null && result.IsOk ? (key, RequestIds.BodyHash(step), result.Value) : null;

@@ -42,7 +42,7 @@ internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, Ope
 
         (var row, error) = await reads.ReadAsync(scope, transaction, place, table.Spec.Name, key);
         error ??= own is null ? Confirm(index, entry, entryAt, row!) : null;
-        return error is null ? (transaction.Seen(row!), null) : (null, error);
+        return error is null ? (transaction.Writes.Seen(row!), null) : (null, error);
     }
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, Ope
             return OpenTransactionErrors.RowChanged(core.View, transaction, row.Key);
         }
 
-        transaction.AddSpan(KeySpan.Of(entry), rows: 1);
+        transaction.Reads.AddSpan(KeySpan.Of(entry), rows: 1);
         return null;
     }
 
@@ -78,7 +78,7 @@ internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, Ope
         var (found, error) = await reads.ReadStoredAsync(scope, transaction, keys);
         if (found?[entry] is { Value: null } && !PlantedBug.Is(BugForgetsAbsence))
         {
-            transaction.AddSpan(KeySpan.Of(entry), rows: 0);
+            transaction.Reads.AddSpan(KeySpan.Of(entry), rows: 0);
         }
 
         return (found?[entry].Value, error);

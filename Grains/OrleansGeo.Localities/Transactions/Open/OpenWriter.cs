@@ -28,7 +28,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         finally
         {
             // A row without its index entries must never be committed. So however the step fails, all its writes are undone together.
-            (transaction.Writes, transaction.ExpiredInStep) = (isMade ? transaction.Writes : before, null);
+            (transaction.Writes, transaction.Reads.ExpiredInStep) = (isMade ? transaction.Writes : before, null);
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
         finally
         {
-            transaction.ExpiredInStep = null;
+            transaction.Reads.ExpiredInStep = null;
         }
 
         async Task<WriteFault?> ReadAsync()
@@ -84,7 +84,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         var needed = writes.Where(static one => one.Write.Kind != WriteKind.Insert).Select(static one => one.Row.Name).ToHashSet();
         foreach (var insert in writes.Where(one => !needed.Contains(one.Row.Name) && !one.IsNewEverywhere))
         {
-            transaction.AssumeAbsent(insert.NewPlace(caller), insert.Row.Table, insert.Row.Key);
+            transaction.Reads.AssumeAbsent(insert.NewPlace(caller), insert.Row.Table, insert.Row.Key);
         }
     }
 
@@ -96,8 +96,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         foreach (var ((table, key, _), write, _) in writes)
         {
             var isBlind = write.Kind == WriteKind.Put && write.Precondition == Precondition.None && table.Spec.Indexes.IsEmpty
-                && table.Spec.Expiry is null && RowLayout.Of(table).References.IsEmpty && !transaction.Spans.Contains(write.Key);
-            var isKnown = transaction.Writes.ContainsKey(write.Key) && transaction.Rows.ContainsKey(write.Key);
+                && table.Spec.Expiry is null && RowLayout.Of(table).References.IsEmpty && !transaction.Reads.Spans.Contains(write.Key);
+            var isKnown = transaction.Writes.ContainsKey(write.Key) && transaction.Reads.Rows.ContainsKey(write.Key);
             if (!isBlind && !isKnown)
             {
                 rows[write.Key] = (table.Spec.Name, key);
@@ -114,7 +114,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
     private async Task<WriteFault?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<WriteFault?>> apply)
     {
-        var met = transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
+        var met = transaction.Reads.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
         while (true)
         {
             var before = transaction.Writes;

@@ -31,7 +31,7 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
             return scope.Fail<T>(GatewayServices.Deadline($"the deadline passed before node {core.View.NameOf(node)} answered"));
         }
 
-        scope.AddCost(result.Meta);
+        scope.Cost.AddAnswer(result.Meta, core.View);
         if (result.Meta.ReadTimestamp is { } seen)
         {
             scope.AddTimestamp(seen);
@@ -53,7 +53,7 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
     {
         var call = await core.Host.CallAsync(
             node, SystemKeys.RangeId, new RangeOperation.AskGateway([.. request]), scope.Remaining, cancellation);
-        scope.AddHops(call.Path);
+        scope.Cost.AddHops(call.Path);
         Failure = call.Failure;
         return call.Outcome switch
         {

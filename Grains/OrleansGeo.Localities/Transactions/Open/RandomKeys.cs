@@ -71,7 +71,7 @@ internal sealed class RandomKeys
                 return error;
             }
 
-            if (Array.Find(keys, key => transaction.Rows[key.Stored].Version != HlcTimestamp.Zero) is { } taken)
+            if (Array.Find(keys, key => transaction.Reads.Rows[key.Stored].Version != HlcTimestamp.Zero) is { } taken)
             {
                 return OpenTransactionErrors.RowChanged(core.View, transaction, taken.Stored);
             }

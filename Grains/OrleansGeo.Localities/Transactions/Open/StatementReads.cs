@@ -45,9 +45,9 @@ internal sealed class StatementReads(OpenTransaction transaction)
     {
         _staysByRow.Clear();
         _staysByRow.TrimExcess(KeptRows);
-        _stayingExpiry = _expiryBefore = (transaction.ExpiresAt, transaction.FirstToExpire);
+        _stayingExpiry = _expiryBefore = (transaction.Reads.ExpiresAt, transaction.Reads.FirstToExpire);
         (_spans, _written, _forgetsQueries, Purpose) = (null, null, forgetsQueries, ReadPurpose.Write);
-        transaction.Statement = this;
+        transaction.Reads.Statement = this;
     }
 
     /// <summary>Notes a row that is new among the reads of the transaction.</summary>
@@ -68,7 +68,7 @@ internal sealed class StatementReads(OpenTransaction transaction)
     /// <summary>Notes a span before it is added to the transaction.</summary>
     public void NoteAdding(KeySpan span)
     {
-        _spans ??= (transaction.Spans.Copy(), []);
+        _spans ??= (transaction.Reads.Spans.Copy(), []);
         _spans.Value.Added.Add((span, Stays));
     }
 
@@ -99,7 +99,7 @@ internal sealed class StatementReads(OpenTransaction transaction)
         {
             if (!(keepsStaying && stays))
             {
-                transaction.ForgetRow(key);
+                transaction.Reads.ForgetRow(key);
             }
         }
 
@@ -108,7 +108,7 @@ internal sealed class StatementReads(OpenTransaction transaction)
             ForgetSpans(before, added, keepsStaying);
         }
 
-        (transaction.ExpiresAt, transaction.FirstToExpire) = expiry;
+        (transaction.Reads.ExpiresAt, transaction.Reads.FirstToExpire) = expiry;
     }
 
     private void ForgetSpans(ScannedSpans before, List<(KeySpan Span, bool Stays)> added, bool keepsStaying)
@@ -117,7 +117,7 @@ internal sealed class StatementReads(OpenTransaction transaction)
         if (forgotten.Count > 0)
         {
             added.FindAll(one => keepsStaying && one.Stays).ForEach(one => before.Add(one.Span));
-            transaction.ForgetSpans(forgotten, before);
+            transaction.Reads.ForgetSpans(forgotten, before);
         }
     }
 }

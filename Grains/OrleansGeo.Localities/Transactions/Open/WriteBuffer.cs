@@ -123,6 +123,30 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
         return end - first > count ? _writes[descending ? end - count : first + count].Key : null;
     }
 
+    /// <summary>
+    /// Returns the stored rows of a span with these writes applied. Written rows have version zero: they have none yet.
+    /// </summary>
+    /// <param name="stored">The stored rows.</param>
+    /// <param name="covered">The span of which these are all rows.</param>
+    /// <param name="descending">Rows come in reverse key order.</param>
+    public ImmutableArray<FoundValue> Overlay(ImmutableArray<FoundValue> stored, KeySpan covered, bool descending)
+    {
+        var written = In(covered).ToDictionary();
+        if (written.Count == 0)
+        {
+            return stored;
+        }
+
+        var rows = stored.Where(row => !written.ContainsKey(row.Key))
+            .Concat(written.Where(write => write.Value.Value is not null)
+                .Select(write => new FoundValue(write.Key, HlcTimestamp.Zero, write.Value.Value)));
+        return [.. descending ? rows.OrderByDescending(row => row.Key) : rows.OrderBy(row => row.Key)];
+    }
+
+    /// <summary>Returns a stored row as the transaction sees it.</summary>
+    public FoundValue Seen(FoundValue found) =>
+        Find(found.Key) is { } write ? new(found.Key, HlcTimestamp.Zero, write.Value) : found;
+
     public IEnumerator<KeyValuePair<Key, WrittenRow>> GetEnumerator() => _writes.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

@@ -24,14 +24,15 @@ internal sealed class CommitPipelines(GatewayServices core)
     /// <summary>True if a transaction is small, and if a later timestamp needs no check of its reads.</summary>
     public static bool HasOnlyLockedReads(OpenTransaction transaction)
     {
-        if (transaction is not { Rows.Count: <= KeysMax, Spans.All.Count: 0, HasUnlistedReads: false, Pinned: null, Draft: null })
+        if (transaction.Reads is not { Rows.Count: <= KeysMax, Spans.All.Count: 0, HasUnlisted: false }
+            || transaction is not { FirstReads.Pinned: null, Draft: null })
         {
             return false;
         }
 
-        foreach (var (key, row) in transaction.Rows)
+        foreach (var (key, row) in transaction.Reads.Rows)
         {
-            if (!row.IsAssumed && !transaction.LockedRows.Contains(key))
+            if (!row.IsAssumed && !transaction.Reads.LockedRows.Contains(key))
             {
                 return false;
             }
@@ -81,17 +82,17 @@ internal sealed class CommitPipelines(GatewayServices core)
     public void Remove(Key key) => _pipelines.Remove(key);
 
     // Prefers the most recently changed row, because it probably has the most waiters.
-    private Key? FindAwaited(OpenTransaction transaction) => _waiters.Count == 0 || transaction.LockedRows.Count > KeysMax ? null
-        : transaction.LockedRows.Where(_waiters.ContainsKey).Select(static key => (Key?)key)
-            .MaxBy(key => (transaction.Rows[key!.Value].Version, transaction.Writes.Find(key.Value)?.Order, key.Value));
+    private Key? FindAwaited(OpenTransaction transaction) => _waiters.Count == 0 || transaction.Reads.LockedRows.Count > KeysMax ? null
+        : transaction.Reads.LockedRows.Where(_waiters.ContainsKey).Select(static key => (Key?)key)
+            .MaxBy(key => (transaction.Reads.Rows[key!.Value].Version, transaction.Writes.Find(key.Value)?.Order, key.Value));
 
     private WritePlan? PlanIfSafe(OpenTransaction transaction, LockHolder holder)
     {
-        var isSafe = HasOnlyLockedReads(transaction) && transaction.ExpiresAt == HlcTimestamp.Max
-            && transaction is { HasAssumed: false, Fence: null, Nearby: null }
-            && ReferenceChecks.Of(transaction, transaction.Rows.Keys) is null
+        var isSafe = HasOnlyLockedReads(transaction) && transaction.Reads.ExpiresAt == HlcTimestamp.Max
+            && transaction is { Reads.HasAssumed: false, Fence: null, Nearby: null }
+            && ReferenceChecks.Of(transaction, transaction.Reads.Rows.Keys) is null
             && transaction.RandomKeys is not { HasShown: true } && holder.Locks.CountOf(LockStrength.KeyShare) == 0
-            && transaction.Rows.Keys.All(transaction.IsCheckedByWrite);
+            && transaction.Reads.Rows.Keys.All(transaction.IsCheckedByWrite);
         if (!(isSafe || PlantedBug.Is(BugOffersAlways)) || transaction.Writes is not { Count: <= KeysMax, Bytes: <= BytesMax })
         {
             return null;
@@ -99,7 +100,7 @@ internal sealed class CommitPipelines(GatewayServices core)
 
         // Another writer can hold the lock of a deleted index entry, and the search for deadlocks does not see the waits of followers.
         var plan = transaction.Plan();
-        if (plan.Writes.Any(write => write.LockStrength == LockStrength.Update && !transaction.LockedRows.Contains(write.Key))
+        if (plan.Writes.Any(write => write.LockStrength == LockStrength.Update && !transaction.Reads.LockedRows.Contains(write.Key))
             && !PlantedBug.Is(BugOffersUnlocked))
         {
             return null;

@@ -26,7 +26,7 @@ internal sealed class PipelinedAttempt(GatewayServices core, IntentResolver reso
         var age = PlantedBug.Is(BugKeepsAge) ? scope.Began : core.Host.NextTimestamp();
         var tag = new TransactionTag(TransactionId.Draw(core.Host.Prng), key, age, core.Host.Self.Id);
         var attempt = new TransactionAttempt(core, resolver, scope, others, tag, RequestName.None);
-        var at = HlcTimestamp.Later(core.TimeToWrite(plan.Keys), scope.Session);
+        var at = HlcTimestamp.Later(core.TimeToWrite(plan.Keys), scope.Whole.Session);
         if (await attempt.WriteIntentsAsync(at, mayMove: false, stages: false))
         {
             var grant = holder.Locks.GrantOf(holder.Locks.FindGranted(key, LockStrength.NoKeyUpdate)!.Value)!;

@@ -28,7 +28,7 @@ internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTra
         // After a return to a savepoint, the transaction could commit although its client has seen the effect of a failed commit.
         var isFree = Followed is null && (transaction.Savepoints.Count == 0 || PlantedBug.Is(BugFollowsInSavepoint));
         return isAllowed && isFree && request is { Strength: LockStrength.NoKeyUpdate, Waiting: LockWaiting.Wait }
-            && keys is [var key] && !transaction.Rows.ContainsKey(key) && CommitPipelines.HasOnlyLockedReads(transaction)
+            && keys is [var key] && !transaction.Reads.Rows.ContainsKey(key) && CommitPipelines.HasOnlyLockedReads(transaction)
             && !PlantedBug.Is(BugNeverFollows);
     }
 
@@ -56,10 +56,10 @@ internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTra
 
         Followed = version;
         transaction.ReadAt ??= request.ReadAt;
-        transaction.AddRow(key, new(row.Table, row.Key, PendingVersion.UnknownTimestamp), version.Value);
+        transaction.Reads.AddRow(key, new(row.Table, row.Key, PendingVersion.UnknownTimestamp), version.Value);
 
         // A row that does not fit into the memory of the transaction is read again, and must then be stored.
-        if (transaction.Kept(key) is null)
+        if (transaction.Reads.Kept(key) is null)
         {
             return result with { Error = await AwaitCommitAsync(scope) };
         }
@@ -81,7 +81,7 @@ internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTra
         }
 
         // A statement that begins again has taken its read back.
-        var (at, isRead) = (await version.Committed, transaction.Rows.ContainsKey(version.Key));
+        var (at, isRead) = (await version.Committed, transaction.Reads.Rows.ContainsKey(version.Key));
         if (at is null && isRead)
         {
             return LockErrors.FollowedFailure(core.View, version.Key);
@@ -94,7 +94,7 @@ internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTra
 
         if (isRead)
         {
-            transaction.SetVersion(version.Key, at!.Value);
+            transaction.Reads.SetVersion(version.Key, at!.Value);
         }
 
         Followed = null;

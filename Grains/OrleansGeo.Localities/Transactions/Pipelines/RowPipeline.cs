@@ -91,7 +91,7 @@ internal sealed class RowPipeline(GatewayServices core, IntentResolver resolver,
             .Take(CommitsPerCall).ToList();
         ready.ForEach(static member => member.WasSent = true);
         var scope = core.Host.NewRequest(s_timeout);
-        (scope.Tables, scope.ReliesOnSchema) = (new(), true);
+        scope.Schema.RelyOn(new());
         scope.AddTable(table);
         var operation = new RangeOperation.CommitPipeline(key, version, [.. ready.Select(static member => member.Queued!)]);
         var cleanup = core.Router.Find(core.View, key) is { } range ? resolver.TakeWaiting(range.Id) : null;

@@ -88,7 +88,7 @@ internal sealed class TableUsers(GatewayServices core)
 
         var question = new RangeOperation.FindTableUsers(fences);
         var call = await core.Host.CallAsync(node, SystemKeys.RangeId, question, s_callTimeout, scope.Cancellation);
-        scope.AddHops(call.Path);
+        scope.Cost.AddHops(call.Path);
         var found = call.Outcome as RangeOutcome.TableUsersFound;
         var isCurrent = call.Outcome is RangeOutcome.NoReplica || (found?.Applied ?? default) >= needed;
         return found is { Users.IsEmpty: false } ? found.Users : isCurrent ? ImmutableArray<TableUser>.Empty : null;

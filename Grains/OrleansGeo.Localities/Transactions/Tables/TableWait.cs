@@ -104,7 +104,7 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
 
     /// <summary>Returns the first of some tables that the draft of another transaction has closed; null if there is none.</summary>
     public TableInfo? FindClosed(RequestState scope, IEnumerable<long> tables) => tables
-        .Where(id => scope.Draft?.Has(id) != true).Select(id => core.View.TableOf(id)?.Info)
+        .Where(id => scope.Schema.Draft?.Has(id) != true).Select(id => core.View.TableOf(id)?.Info)
         .FirstOrDefault(static table => table is { Hold.IsClosed: true });
 
     /// <summary>Returns the first closed table for which an open transaction must wait; null if there is none.</summary>

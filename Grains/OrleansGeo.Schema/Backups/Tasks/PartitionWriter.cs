@@ -21,8 +21,8 @@ internal sealed class PartitionWriter
     {
         (_core, _scope, _partition, _prefix, _at) = (core, scope, target.Partition, TableKeys.Prefix(target.Partition), target.At);
         _layout = RowLayout.Of(SystemRecords.DecodeTable(target.Table, HlcTimestamp.Zero).Info);
-        (scope.Tables ??= new()).Add(_layout.Table);
-        scope.ReliesOnSchema = true;
+        (scope.Schema.Tables ??= new()).Add(_layout.Table);
+        scope.Schema.IsReliedOn = true;
     }
 
     /// <summary>

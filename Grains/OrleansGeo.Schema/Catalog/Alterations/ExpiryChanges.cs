@@ -48,7 +48,7 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var body = RequestIds.Hash($"set expiry {RequestIds.Names(name.Database, name.Table)}{Describe(expiry)}");
         var end = await commit.RunAsync(
-            scope, new(name.Database, anchor, scope.IdempotencyKey, body, Everywhere: false), () => PlanAsync(scope, name, expiry));
+            scope, new(name.Database, anchor, scope.Options.IdempotencyKey, body, Everywhere: false), () => PlanAsync(scope, name, expiry));
         if (end.Error is { } failed)
         {
             return scope.Fail<ExpiryInfo>(failed);

@@ -22,7 +22,7 @@ internal sealed class SessionDefaultChanges(CatalogCommit commit, CatalogChanges
     {
         var anchor = SystemKeys.Database(request.Database);
         var body = RequestIds.Hash($"set default {request.Name?.Length} {request.Value?.Length} {request.Name} {request.Value}");
-        var end = await commit.RunAsync(scope, new(request.Database, anchor, scope.IdempotencyKey, body), [anchor], found =>
+        var end = await commit.RunAsync(scope, new(request.Database, anchor, scope.Options.IdempotencyKey, body), [anchor], found =>
             found[0].Value is null ? (null, CatalogReader.NoDatabase(request.Database))
             : Plan(SystemRecords.DecodeDatabase(found[0].Value, found[0].Version), request));
         return end.Error is { } failed

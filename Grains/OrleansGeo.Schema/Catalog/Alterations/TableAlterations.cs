@@ -19,7 +19,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         var names = RequestIds.Names(name.Database, name.Table);
         var body = RequestIds.Hash($"alter table {names} {RequestIds.Hex(alteration, StoreCodec.Write)}");
         var anchor = SystemKeys.Table(name.Database, newName);
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), () =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.Options.IdempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));
         return await fences.AnswerAsync(scope, end);
     }

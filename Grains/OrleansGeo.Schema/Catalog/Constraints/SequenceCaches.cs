@@ -17,7 +17,7 @@ internal static class SequenceCaches
             PassesDrafts = true,
         };
         var end = await new CatalogCommit(core).RunAsync(scope, request, PlanAsync);
-        caller.AddHops(scope.Path);
+        caller.Cost.AddHops(scope.Cost.Path);
         return end.Error;
 
         async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync()

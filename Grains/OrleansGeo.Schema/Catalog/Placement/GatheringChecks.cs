@@ -73,7 +73,7 @@ internal sealed class GatheringChecks(GatewayServices core)
 
             if (pageTimeout is { } renewed)
             {
-                scope.SetRemaining(renewed);
+                scope.Deadline.SetRemaining(renewed);
             }
 
             (rest, readAt) = (scanned.Resume, HlcTimestamp.Later(readAt, scanned.ReadAt));

@@ -38,7 +38,7 @@ internal sealed class DatabaseDrops(GatewayServices core, CatalogCommit commit, 
     public async Task<GeoResult<DatabaseInfo>> DropAsync(RequestState scope, string name, DropScope reach)
     {
         var body = RequestIds.Hash(reach == DropScope.Empty ? $"drop database {name}" : $"drop database {name} {reach}");
-        var request = new CatalogRequest(name, SystemKeys.Database(name), scope.IdempotencyKey, body);
+        var request = new CatalogRequest(name, SystemKeys.Database(name), scope.Options.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanAsync(scope, name, reach));
         if (end.Error is { } failed)
         {

@@ -18,7 +18,7 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
         }
 
         var body = RequestIds.Hash($"undrop database {RequestIds.Names(dropped, target)}");
-        var request = new CatalogRequest(target, SystemKeys.Database(target), scope.IdempotencyKey, body);
+        var request = new CatalogRequest(target, SystemKeys.Database(target), scope.Options.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
         if (end.Error is { } failed)
         {
@@ -42,7 +42,7 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
         }
 
         var body = RequestIds.Hash($"purge database {dropped}");
-        var end = await commit.RunAsync(scope, new(dropped, SystemKeys.DroppedDatabase(id), scope.IdempotencyKey, body), async () =>
+        var end = await commit.RunAsync(scope, new(dropped, SystemKeys.DroppedDatabase(id), scope.Options.IdempotencyKey, body), async () =>
         {
             if (await core.RefreshSystemAsync(scope) is { } late)
             {

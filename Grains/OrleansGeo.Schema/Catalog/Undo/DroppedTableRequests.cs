@@ -26,7 +26,8 @@ internal sealed class DroppedTableRequests(
         }
 
         var body = RequestIds.Hash($"undrop table {RequestIds.Names(dropped.Database, dropped.Table, target.Table)}");
-        var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), scope.IdempotencyKey, body);
+        var request = new CatalogRequest(
+            target.Database, SystemKeys.Table(target.Database, target.Table), scope.Options.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
         var table = await fences.AnswerAsync(scope, end);
         return table.IsOk ? await ReportAsync(scope, table.Value, end.Version) : scope.Fail<UndroppedTable>(table.Error);
@@ -36,7 +37,8 @@ internal sealed class DroppedTableRequests(
     public async Task<GeoResult<TableInfo>> PurgeAsync(RequestState scope, TableRef dropped, long id)
     {
         var body = RequestIds.Hash($"purge table {RequestIds.Names(dropped.Database, dropped.Table)}");
-        var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), scope.IdempotencyKey, body), async () =>
+        var request = new CatalogRequest(dropped.Database, SystemKeys.Dropped(id), scope.Options.IdempotencyKey, body);
+        var end = await commit.RunAsync(scope, request, async () =>
             await core.RefreshSystemAsync(scope) is { } late ? (null, late)
             : DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null)
             : (null, NotKept(dropped)));

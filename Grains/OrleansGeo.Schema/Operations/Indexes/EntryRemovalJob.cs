@@ -27,7 +27,7 @@ internal sealed class EntryRemovalJob(GatewayServices core, SchemaFences fences,
             return new(job) { IsLast = true };
         }
 
-        scope.ReliesOnSchema = true;
+        scope.Schema.IsReliedOn = true;
         scope.AddTable(table);
         var work = new IndexJobState(new IndexWork.Drop(""), state.Index, IsWanted: false) { Next = state.Next, Examined = job.Examined };
         if (await fences.RaiseWhenUnusedAsync(scope, table) is not null || await backfill.ClearAsync(scope, table, work) is not { } step)

@@ -48,7 +48,7 @@ internal sealed class EntryTransactions(
                 // A removal commits by itself, so it must not use the indexes of a draft.
                 if (table.Spec.Expiry is not null && !isOfDraft && suspected.Add(failed.Why))
                 {
-                    var owners = ExpiredRows.OwnersOf(scope.Tables!, found.Values).Select(static owner => owner.Row);
+                    var owners = ExpiredRows.OwnersOf(scope.Schema.Tables!, found.Values).Select(static owner => owner.Row);
                     var suspects = entries.Select(static one => one.Row.Key).Union(owners).Order();
                     if ((await removal.RemoveExpiredAsync(scope, table, suspects)).Error is not null)
                     {

@@ -175,7 +175,7 @@ internal sealed class IndexBackfill(
         for (var throttle = new JobThrottle(core); next is { Failure: null } && !sorted.IsEmpty; await RestAsync(throttle))
         {
             var ((puts, repeated), kept) = (await core.Host.RunBesideAsync(() => sorted.Take(EntriesAtOnce)), new HashSet<Key>());
-            fill.Scope.SetRemaining(s_timeout);
+            fill.Scope.Deadline.SetRemaining(s_timeout);
             var (version, failure) = await SortedRuns.PutAsync(core, fill.Scope, puts, rules, PlantedBug.Is(BugIgnoresKept) ? null : kept);
             if (failure is not null || fill.MustStop())
             {
@@ -194,7 +194,7 @@ internal sealed class IndexBackfill(
     private async Task<IndexJobState?> ExamineAsync(Filling fill, IndexJobState job, KeyWrite[] entries)
     {
         Key[] keys = [.. entries.Select(entry => fill.Index.RowOf(entry.Key, entry.Value.Span)).Order()];
-        fill.Scope.SetRemaining(s_timeout);
+        fill.Scope.Deadline.SetRemaining(s_timeout);
         var (rows, at, _) = await reads.ReadAsync(fill.Scope, keys, HlcTimestamp.Later(core.Host.Clock, job.At), false);
         if (rows is null)
         {

@@ -26,7 +26,7 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
             return Step(Ended(operation, job, isDone: !job.IsWanted));
         }
 
-        (scope.ReliesOnSchema, var index) = (true, RowLayout.Of(table!.Info).Indexes[position]);
+        (scope.Schema.IsReliedOn, var index) = (true, RowLayout.Of(table!.Info).Indexes[position]);
         scope.AddTable(table.Info);
         if (await fences.RaiseWhenUnusedAsync(scope, table.Info) is not null)
         {

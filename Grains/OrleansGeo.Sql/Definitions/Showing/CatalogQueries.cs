@@ -126,7 +126,7 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
 
     private async Task<SystemView> CurrentViewAsync(string database)
     {
-        if (request.Scope.Draft is null)
+        if (request.Scope.Schema.Draft is null)
         {
             StepErrors.Require(await core.RefreshSystemAsync(request.Scope));
         }
