@@ -11,6 +11,10 @@ public sealed record CheckSpec(string Name, string Expression)
     /// <summary>Its comment of SQL, or null.</summary>
     [StoredSince(3)]
     internal string? Comment { get; init; }
+
+    /// <summary>The tree of <see cref="Expression"/>, or null.</summary>
+    [StoredSince(4)]
+    internal ExpressionTree? Tree { get; init; }
 }
 
 /// <summary>The counter of a column of whole numbers. Its values are unique, but may have gaps.</summary>

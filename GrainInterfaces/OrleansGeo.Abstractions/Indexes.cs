@@ -50,6 +50,10 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     [StoredSince(3)]
     internal ImmutableArray<ObjectUse> Functions { get; init; } = [];
 
+    /// <summary>The trees of the expressions among <see cref="Columns"/>, and then that of the predicate; or none.</summary>
+    [StoredSince(4)]
+    internal ImmutableArray<ExpressionTree> Trees { get; init; } = [];
+
     /// <summary>True if it has a predicate or an expression. Only SQL can then tell which queries it serves.</summary>
     internal bool IsComputed => Predicate is not null || Columns.Any(IsExpression);
 

@@ -9,8 +9,14 @@ internal enum UserKind : byte
     Routine,
     Trigger,
 
-    /// <summary>The indexes of a table. They have no id here, and CASCADE does not drop them.</summary>
+    /// <summary>The indexes of a table. They have no id here.</summary>
     Index,
+
+    /// <summary>A check, by its number in the table. Such a use is derived from its tree, and never stored.</summary>
+    Check,
+
+    /// <summary>The default of a column, by the id of that column. Such a use is derived too.</summary>
+    Default,
 }
 
 /// <summary>A record, or a part of it, needs another record of its database. See docs/adr/0077.</summary>

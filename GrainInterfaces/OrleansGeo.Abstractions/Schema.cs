@@ -85,6 +85,13 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [StoredSince(3)]
     internal string? SequenceType { get; init; }
 
+    /// <summary>
+    /// The tree of <see cref="GeneratedAs"/> or <see cref="DefaultFunction"/>, or that from which <see cref="Default"/> was computed. It
+    /// lacks the cast to the type of the column.
+    /// </summary>
+    [StoredSince(4)]
+    internal ExpressionTree? Tree { get; init; }
+
     /// <summary>The form in which values for the column are read from a text.</summary>
     internal ValueForm Form => ValueForms.Of(SqlType);
 

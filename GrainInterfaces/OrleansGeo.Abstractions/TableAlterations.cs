@@ -25,7 +25,11 @@ public abstract record TableAlteration
     /// <param name="Value">The default; <see cref="Datum.Null"/> for none.</param>
     /// <param name="Function">A function that generates the default, or null. See <see cref="ColumnSpec.DefaultFunction"/>.</param>
     [Encoded(4)]
-    public sealed record SetDefault(string Column, Datum Value, string? Function = null) : TableAlteration;
+    public sealed record SetDefault(string Column, Datum Value, string? Function = null) : TableAlteration
+    {
+        /// <summary>The tree of a default that SQL has bound, or null. No message has it.</summary>
+        internal ExpressionTree? Tree { get; init; }
+    }
 
     /// <summary>Makes a column nullable.</summary>
     [Encoded(5)]

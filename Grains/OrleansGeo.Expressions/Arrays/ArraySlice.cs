@@ -3,7 +3,7 @@ namespace OrleansGeo.Expressions;
 /// <summary>The form <c>array[lower:upper]</c>. Bounds outside the array are moved to its ends.</summary>
 internal static class ArraySlice
 {
-    private static readonly ScalarFunction s_function = new(
+    public static readonly ScalarFunction Function = new(
         "slice", [SqlType.AnyArray, SqlType.Integer, SqlType.Integer], SqlType.AnyArray, FunctionTraits.None, _ => call =>
         {
             var (elements, first) = (call[0].AsArray, call.TypeOf(0).LowerBound);
@@ -17,7 +17,7 @@ internal static class ArraySlice
         var type = array.Type.WithoutDomain with { IsVector = false };
         return array.Type.Element is not null
             ? CollationRules.Apply(
-                new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], type))
+                new Call(Function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], type))
             : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
 
         Expression Bound(Expression? given, int omitted) =>

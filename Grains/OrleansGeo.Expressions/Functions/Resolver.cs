@@ -10,11 +10,8 @@ internal sealed class Resolver(EvaluationContext context)
     /// <summary>The traits of all functions that were resolved. A cast to regclass reads definitions too.</summary>
     public FunctionTraits UsedTraits { get; private set; }
 
-    /// <summary>If it is set, it reads the literals. Those in the definition of a table have one meaning for all sessions.</summary>
-    public EvaluationContext? LiteralContext { get; set; }
-
-    /// <summary>True if it binds an expression that a table stores, such as a check or a part of an index.</summary>
-    public bool IsForStoredExpression { get => field || LiteralContext is not null; set; }
+    /// <summary>True if it binds an expression that the catalog stores as text, such as the condition of a trigger.</summary>
+    public bool IsForStoredExpression { get; set; }
 
     /// <summary>Whether a text without a collation has the classes and the case of the collation "C".</summary>
     public bool HasAsciiCase { get; init; }
@@ -70,7 +67,7 @@ internal sealed class Resolver(EvaluationContext context)
             var plain = type.WithoutModifiers;
             context.Literals?.NoteType(literal, plain);
             return literal.Value.IsNull && type.Domain is null ? new Constant(SqlValue.Null, type)
-                : Cast(new Constant(literal.ReadAs(plain, LiteralContext ?? context), plain), type, castContext);
+                : Cast(new Constant(literal.ReadAs(plain, context), plain), type, castContext);
         }
 
         if (operand is Parameter { Type.Kind: TypeKind.Unknown } unknown)
@@ -219,7 +216,7 @@ internal sealed class Resolver(EvaluationContext context)
         var elements = needed.Element is null ? Comparable(array, needed.WithoutModifiers.ToArray())
             : throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {needed.Name}");
         return WithCollation(test is Comparison comparison ? new Quantified(comparison.Operator, operand, elements, isAll)
-            : new Call(SpecialForms.Quantified((Call)test, isAll), [operand, elements], SqlType.Boolean));
+            : new Call(SpecialForms.Quantified(((Call)test).Function, isAll), [operand, elements], SqlType.Boolean));
     }
 
     /// <summary>Resolves both forms of CASE.</summary>
@@ -328,10 +325,9 @@ internal sealed class Resolver(EvaluationContext context)
     private Expression WithCollation(Expression node) =>
         CollationRules.Apply(node, node is Call call ? CaseOf(call.Function.Name, call.Arguments) : null);
 
-    // Returns the collation that a function takes in place of the default one. A stored text has one meaning in all databases.
+    // Returns the collation that a function takes in place of the default one.
     private Collation? CaseOf(string function, ImmutableArray<Expression> arguments) =>
-        !(HasAsciiCase || context.RefusesDefaultCase) || LiteralContext is not null
-        || !CollationRules.UsesDefaultCase(function, arguments) ? null
+        !(HasAsciiCase || context.RefusesDefaultCase) || !CollationRules.UsesDefaultCase(function, arguments) ? null
         : HasAsciiCase ? Collation.OfBytes("C")
         : throw SqlException.Unsupported($"in a database with LC_CTYPE \"C\", {function} without COLLATE \"C\" in this place");
 

@@ -22,8 +22,15 @@ internal static class SpecialForms
         .SelectMany(function => new[] { (function, isAll: false), (function, isAll: true) })
         .ToDictionary(key => ((Routine)key.function, key.isAll), key => Quantify(key.function, key.isAll));
 
+    private static readonly Dictionary<ScalarFunction, (Routine Operator, bool IsAll)> s_tests =
+        s_quantified.ToDictionary(static pair => pair.Value, static pair => pair.Key);
+
     /// <summary>Returns the function that applies an operator such as LIKE to a value and ANY or ALL elements of an array.</summary>
-    public static ScalarFunction Quantified(Call test, bool isAll) => s_quantified[(test.Function, isAll)];
+    public static ScalarFunction Quantified(ScalarFunction test, bool isAll) => s_quantified[(test, isAll)];
+
+    /// <summary>The reverse of <see cref="Quantified"/>; null for any other function.</summary>
+    public static (Routine Operator, bool IsAll)? TestOf(ScalarFunction function) =>
+        s_tests.TryGetValue(function, out var test) ? test : null;
 
     private static ScalarFunction Extreme(string name, ComparisonOperator wins) =>
         new(name, [SqlType.Any], SqlType.Any, FunctionTraits.AcceptsNulls | FunctionTraits.Variadic, _ => call =>

@@ -22,6 +22,8 @@ internal static class RecordForms
         static _ => static call =>
             SqlValue.Boolean(!call[0].IsNull && !Array.Exists(RecordValue.Of(call[0]).Values, static value => value.IsNull)));
 
+    public static ImmutableArray<ScalarFunction> All { get; } = [s_row, s_field, s_allNull, s_noNull];
+
     /// <summary>Returns a record with one value for each field of the shape.</summary>
     public static Expression Row(RecordShape shape, ImmutableArray<Expression> values) => new Call(s_row, values, shape.ToType());
 

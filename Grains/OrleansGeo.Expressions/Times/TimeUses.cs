@@ -33,7 +33,8 @@ internal static class TimeUses
         var uses = call.Function.Traits.HasFlag(FunctionTraits.ReadsZone) ? TimeUse.Zone : TimeUse.None;
 
         // A function that takes values of any type and returns a text or a document prints them.
-        for (var i = 0; i < call.Arguments.Length && (call.Type.IsString || call.Type.IsJson); i++)
+        var mayPrint = (call.Type.IsString || call.Type.IsJson) && !call.Function.Parameters.IsEmpty;
+        for (var i = 0; i < call.Arguments.Length && mayPrint; i++)
         {
             uses |= call.Function.ParameterAt(i).Category() == TypeCategory.Pseudo ? OfText(call.Arguments[i].Type) : TimeUse.None;
         }

@@ -69,7 +69,7 @@ internal sealed class EvaluationContext
     public ParameterDeduction? Deduction { get; init; }
 
     /// <summary>If it is set, binding tells it the types of the strings in its text.</summary>
-    public LiteralTypes? Literals { get; init; }
+    public LiteralTypes? Literals { get; set; }
 
     /// <summary>True in a database with LC_CTYPE "C". An expression that is bound without its catalog would ignore that.</summary>
     public bool RefusesDefaultCase { get; set; }

@@ -6,11 +6,23 @@ internal sealed class LiteralTypes
     // Equal constants can stand in several places.
     private readonly Dictionary<Constant, int> _offsets = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<int, List<SqlType>> _types = [];
-    private readonly HashSet<int> _cast = [];
+
+    /// <summary>Returns the types of the literals that a function binds with a context.</summary>
+    public static LiteralTypes Of(EvaluationContext context, Action bind)
+    {
+        var types = context.Literals = new();
+        try
+        {
+            bind();
+            return types;
+        }
+        finally
+        {
+            context.Literals = null;
+        }
+    }
 
     public void NotePlace(Constant literal, int offset) => _offsets[literal] = offset;
-
-    public void NoteCast(int offset) => _cast.Add(offset);
 
     /// <summary>Ignores a literal without a place, which is from another text.</summary>
     public void NoteType(Constant literal, SqlType type)
@@ -23,7 +35,4 @@ internal sealed class LiteralTypes
 
     /// <summary>Returns the plain types of the literal at an offset. It can have several, as in <c>'a' IN (x, y)</c>, or none.</summary>
     public List<SqlType> At(int offset) => _types.GetValueOrDefault(offset) ?? [];
-
-    /// <summary>True if the text names the type of the literal at an offset.</summary>
-    public bool IsCastAt(int offset) => _cast.Contains(offset);
 }

@@ -20,6 +20,10 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
     public const string BugGeneratesAgain = "sequences.generates-again";
 
     private const byte Format = 1;
+    private const byte WithValues = 2;
+
+    /// <summary>The same for the results of <see cref="CalledDefaults"/>. Only a table of cluster version 4 has such defaults.</summary>
+    public ImmutableSortedDictionary<int, Datum[]> Values { get; init; } = ImmutableSortedDictionary<int, Datum[]>.Empty;
 
     /// <summary>Returns the key beside which the note of a request is recorded.</summary>
     /// <param name="table">The table.</param>
@@ -73,23 +77,34 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
         }
 
         var reader = new CodecReader(recorded.Content.AsSpan());
-        reader.ReadVersion("a note of defaults", Format);
+        var format = reader.ReadVersion("a note of defaults", WithValues);
         var region = reader.ReadString();
         var numbers = reader.ReadList(static (ref reader) =>
             KeyValuePair.Create(reader.ReadInt32(), reader.ReadArray(static (ref reader) => reader.ReadInt64())));
-        return new(recorded.Current, region, numbers.ToImmutableSortedDictionary());
+        var values = format < WithValues ? [] : reader.ReadList(static (ref reader) =>
+            KeyValuePair.Create(reader.ReadInt32(), reader.ReadArray(static (ref reader) => reader.ReadDatum())));
+        return new(recorded.Current, region, numbers.ToImmutableSortedDictionary()) { Values = values.ToImmutableSortedDictionary() };
     }
 
     private ImmutableArray<byte> Encode()
     {
         var writer = new CodecWriter();
-        writer.WriteByte(Format);
+        writer.WriteByte(Values.IsEmpty ? Format : WithValues);
         writer.WriteString(Region);
         writer.WriteList<KeyValuePair<int, long[]>>(Numbers, static (writer, column) =>
         {
             writer.WriteInt32(column.Key);
             writer.WriteList<long>(column.Value, static (writer, number) => writer.WriteInt64(number));
         });
+        if (!Values.IsEmpty)
+        {
+            writer.WriteList<KeyValuePair<int, Datum[]>>(Values, static (writer, column) =>
+            {
+                writer.WriteInt32(column.Key);
+                writer.WriteList<Datum>(column.Value, static (writer, value) => writer.WriteDatum(value));
+            });
+        }
+
         return [.. writer.Written];
     }
 }

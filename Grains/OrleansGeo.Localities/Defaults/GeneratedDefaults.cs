@@ -151,6 +151,13 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
             .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
         var own = new DefaultsNote(Clock.Read(), scope.Options.Region ?? core.Host.Self.Region, numbers);
+        var called = Array.FindAll(columns, column => RowDefaults.NeedsSql(table.Spec.Columns[column.Key]));
+        if (error is null && called.Length > 0)
+        {
+            (var computed, error) = await CalledDefaults.ComputeAsync(core, scope, table, called);
+            own = own with { Values = computed };
+        }
+
         if (name is null || error is { Kind: not (GeoErrorKind.Unprocessable or GeoErrorKind.StorageFull) })
         {
             return (error is null ? own : null, error);
@@ -159,18 +166,28 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         // An earlier attempt may have taken the last values of a sequence, or its values before the disks were full.
         var anchor = DefaultsNote.AnchorOf(table, columns.Select(static column => column.Key), scope.Options.Region, name.Id);
         var (first, unknown) = await FindInPredecessorsAsync(scope, table, columns, name);
-        (first, unknown) = first is not null || unknown is not null ? (first, unknown)
-            : await (error is null ? own.RecordAsync(core, scope, anchor, name) : DefaultsNote.FindAsync(core, scope, anchor, name));
+        if (first is null && unknown is null && error is null)
+        {
+            // The note may be in another region than the rows, so it has only the values that decide their keys.
+            var others = called.Where(column => !RowLayout.Of(table).Defaults.DecidesPlace(column.Key));
+            var recorded = own with { Values = own.Values.RemoveRange(others.Select(column => table.ColumnIds[column.Key])) };
+            (first, unknown) = await recorded.RecordAsync(core, scope, anchor, name);
+        }
+        else if (first is null && unknown is null)
+        {
+            (first, unknown) = await DefaultsNote.FindAsync(core, scope, anchor, name);
+        }
+
         if (first is null)
         {
             return (null, unknown ?? error);
         }
 
         // A column may have got its sequence after the first attempt.
-        numbers = numbers.SetItems(first.Numbers);
-        return Array.TrueForAll(numbered, column => numbers.GetValueOrDefault(table.ColumnIds[column.Key])?.Length == column.Value)
-            ? (first with { Numbers = numbers }, null)
-            : (null, error ?? IdempotencyTable.Mismatch);
+        var note = first with { Numbers = numbers.SetItems(first.Numbers), Values = own.Values.SetItems(first.Values) };
+        var isWhole = Array.TrueForAll(numbered, one => note.Numbers.GetValueOrDefault(table.ColumnIds[one.Key])?.Length == one.Value)
+            && Array.TrueForAll(called, one => note.Values.GetValueOrDefault(table.ColumnIds[one.Key])?.Length == one.Value);
+        return isWhole ? (note, null) : (null, error ?? IdempotencyTable.Mismatch);
     }
 
     private async Task<(long[]? Values, GeoError? Error)> NumbersAsync(RequestState scope, TableInfo table, int position, int count)
@@ -221,6 +238,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
                 {
                     writes[i] = defaults.With(writes[i], position, SequenceObjects.IsNumbered(column)
                         ? Datum.FromInt64(note.Numbers[columnId][used[position]++])
+                        : RowDefaults.NeedsSql(column) ? note.Values[columnId][used[position]++]
                         : defaults.Evaluate(position, inputs with { Seed = SeedOf(id, table.Identity, i, columnId) }));
                 }
                 catch (SqlException failure)

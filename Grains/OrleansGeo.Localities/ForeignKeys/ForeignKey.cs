@@ -27,7 +27,7 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
     /// <summary>True if the action for one of some parents fires triggers.</summary>
     public bool FiresTriggers(LostParent[] parents)
     {
-        foreach (var lost in Child.Spec.Triggers.IsEmpty ? [] : parents)
+        foreach (var lost in Child.Spec.Triggers.IsEmpty && !RowLayout.Of(Child).HasCallingRules ? [] : parents)
         {
             if (ChangeOfChildren(isParentDeleted: lost.Next is null) is { } change && Child.HasTriggersFor(change.Kind))
             {

@@ -1,5 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Localities;
 
@@ -20,7 +19,7 @@ internal sealed class IndexExpressions
     {
         Predicate = BindPredicate(index, table) is { } predicate ? new(predicate, table, StoredWorkBytesMax) : null;
         Parts = ImmutableArray.CreateRange(
-            index.Columns, element => BindPart(element, table) is { } part ? new RowExpression(part, table, StoredWorkBytesMax) : null);
+            index.Columns, one => BindPart(one, index, table) is { } part ? new RowExpression(part, table, StoredWorkBytesMax) : null);
         Types = [.. Parts.Select(static part => part is null ? null : StoredType.Declared(part.Bound.Type))];
         AreCostly = Parts.Append(Predicate).Any(static one => one is { HasFixedCost: false })
             || index.Columns.Append(index.Predicate).Sum(static text => text?.Length ?? 0) > CheapCharsMax;
@@ -43,42 +42,23 @@ internal sealed class IndexExpressions
         : IndexSpec.IsLower(element) ? $"lower({Identifiers.Quote(IndexSpec.ColumnOf(element))})"
         : null;
 
-    /// <summary>Binds an element of <see cref="IndexSpec.Columns"/>. Returns null for a column.</summary>
+    /// <summary>Returns the tree of an element of <see cref="IndexSpec.Columns"/>; null for a column.</summary>
     /// <exception cref="SqlException">It is not valid for the columns of the table.</exception>
-    public static StoredExpression? BindPart(string element, TableSpec table)
+    public static Expression? BindPart(string element, IndexSpec index, TableSpec table)
     {
-        // REST can fold any column that is stored as a string, such as a time.
-        var column = IndexSpec.IsLower(element) ? table.Columns.First(one => one.Name == IndexSpec.ColumnOf(element)) : null;
-        var text = column is null || RowLayout.TypeOf(column).Sql.IsString ? TextOf(element)
-            : $"lower({Identifiers.Quote(column.Name)}::text)";
-        return Bind(text, isPredicate: false, table);
-    }
-
-    /// <summary>Binds the predicate of an index. Returns null if it has none.</summary>
-    /// <exception cref="SqlException">It is not valid for the columns of the table.</exception>
-    public static StoredExpression? BindPredicate(IndexSpec index, TableSpec table) => Bind(index.Predicate, isPredicate: true, table);
-
-    /// <summary>Returns an index whose expressions and predicate have the exact names of their columns, with its inputs.</summary>
-    /// <param name="index">The index.</param>
-    /// <param name="table">The table, whose columns have the names that the index uses so far.</param>
-    /// <param name="rename">Returns the new name of a column.</param>
-    /// <exception cref="SqlException">One is not valid for the columns of the table.</exception>
-    public static IndexSpec WithColumnNames(IndexSpec index, TableSpec table, Func<string, string> rename)
-    {
-        var parts = index.Columns.Select(element => IndexSpec.IsExpression(element) ? BindPart(element, table) : null).ToList();
-        var predicate = BindPredicate(index, table);
-        return index with
+        if (!IndexSpec.IsLower(element))
         {
-            Columns = [.. index.Columns.Zip(parts, ElementOf)],
-            Predicate = predicate?.WithColumnNames(rename),
-            Inputs = [.. parts.Append(predicate).SelectMany(static one => one?.Columns ?? []).Distinct().Select(rename)],
-        };
+            return IndexSpec.IsExpression(element) ? TableExpression.Of(index).Find(one => one.Text == TextOf(element))!.Bind(table) : null;
+        }
 
-        string ElementOf(string element, StoredExpression? part) => part is null
-            ? IndexSpec.WithColumn(element, rename(IndexSpec.ColumnOf(element)))
-            : IndexSpec.Expression(part.WithColumnNames(rename));
+        // REST can fold any column that is stored as a string, such as a time.
+        var (position, column) = table.Columns.Index().First(one => one.Item.Name == IndexSpec.ColumnOf(element));
+        var (resolver, value) = (new Resolver(new()), new ColumnRef(position, RowLayout.TypeOf(column).Sql));
+        return resolver.Function("lower", value.Type.IsString ? value : resolver.Convert(value, SqlType.Text, CastContext.Explicit));
     }
 
-    private static StoredExpression? Bind(string? text, bool isPredicate, TableSpec table) =>
-        text is null ? null : StoredExpression.OfIndex(text, isPredicate, table.Name, RowExpression.ColumnsOf(table));
+    /// <summary>Returns the tree of the predicate of an index; null if it has none.</summary>
+    /// <exception cref="SqlException">It is not valid for the columns of the table.</exception>
+    public static Expression? BindPredicate(IndexSpec index, TableSpec table) =>
+        index.Predicate is null ? null : TableExpression.Of(index)[^1].Bind(table);
 }

@@ -57,6 +57,7 @@ internal sealed class RowLayout
         Indexes = [.. table.Spec.Indexes.Zip(table.IndexStates, (spec, state) => new RowIndex(this, spec, state))];
         _hasSortKeys = Types.Any(static type => type.Sql.Collation is { IsDeterministic: false });
         Expiry = RowExpiry.Of(this);
+        HasCallingRules = CallingRules.AreIn(table.Spec);
         FirstKey = table.Partitions.IsEmpty ? default : TableKeys.Span(table.Partitions[0].Id).Start;
     }
 
@@ -91,6 +92,9 @@ internal sealed class RowLayout
 
     /// <summary>True if one of the indexes <see cref="RowIndex.IsCostly"/>.</summary>
     public bool HasCostlyIndexes => Indexes.Any(static index => index.IsCostly);
+
+    /// <summary>True if it has <see cref="CallingRules"/>.</summary>
+    public bool HasCallingRules { get; }
 
     /// <summary>The least key of the first partition.</summary>
     public Key FirstKey { get; }
@@ -180,6 +184,9 @@ internal sealed class RowLayout
 
     /// <summary>True when every write computes a column from others.</summary>
     public bool IsGenerated(int position) => Column(position).GeneratedAs is not null;
+
+    /// <summary>True when the mapping of a write computes a column, and so ignores a value for it.</summary>
+    public bool IsComputedByMapper(int position) => Column(position) is { GeneratedAs: not null, Tree: not { NeedsSql: true } };
 
     /// <summary>True when a column has several names.</summary>
     public bool HasFormerNames(int position) => _histories[position] is { FormerNames.IsEmpty: false };

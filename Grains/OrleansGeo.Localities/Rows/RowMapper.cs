@@ -91,7 +91,7 @@ internal static class RowMapper
 
         foreach (var position in layout.ValuePositions)
         {
-            if (layout.IsGenerated(position))
+            if (layout.IsComputedByMapper(position))
             {
                 row[position] = Datum.Null;
                 continue;
@@ -299,7 +299,7 @@ internal static class RowMapper
             }
 
             // A client may write back a row that it has read or exported.
-            if (layout.IsGenerated(position) && kind is WriteKind.Put or WriteKind.Insert or WriteKind.Merge)
+            if (layout.IsComputedByMapper(position) && kind is WriteKind.Put or WriteKind.Insert or WriteKind.Merge)
             {
                 continue;
             }

@@ -14,7 +14,7 @@ internal sealed record TableEvent(TableInfo Table, TriggerEvent Kind, ImmutableA
 /// Fires the triggers for the writes of one request or statement, in their transaction. SQL implements it. A row has its columns by
 /// position, and is null if the change has none. After an error, the caller must undo its writes. See docs/adr/0081.
 /// </summary>
-internal interface ITriggerRun
+internal interface ITriggerRun : ITreeRunner
 {
     /// <summary>Fires the triggers that precede a statement, unless it has begun this kind of change already.</summary>
     Task<GeoError?> BeginAsync(TableEvent change);

@@ -31,6 +31,7 @@ internal static class TriggerErrors
         // A scan has shown a row that was absent when the request read it.
         { Code: "row-not-found" } => new(OpenTransactionErrors.Conflict("a row of a trigger has changed")),
         { Code: Code } or { Kind: GeoErrorKind.TooLarge } when !LockErrors.IsUnavailable(error) => new(error, cause),
+        _ when RowViolation.IsViolation(error) => new(error, cause),
         _ => new(error),
     };
 

@@ -177,6 +177,16 @@ internal sealed class TriggeredWriter(
             return error ?? TriggerErrors.Unsupported(change.Table, "skips the row");
         }
 
+        if (next is not null && RowLayout.Of(change.Table).Constraints.Calling is { } rules)
+        {
+            RowViolation? violation = null;
+            error = await triggers.EvaluateAsync(rows: 1, async sql => violation = await rules.CompleteAsync(next, sql));
+            if ((error ?? violation?.ToError(change.Table)) is { } refused)
+            {
+                return refused;
+            }
+        }
+
         return next is null || RowReferences.AreSpelledAlike(next, proposed!) ? null : Remap(change, old, proposed!, next, ref steps[^1]);
     }
 

@@ -28,10 +28,10 @@ internal static partial class SequenceObjects
     /// <summary>Returns the default that takes the next value of the sequence with a stored name.</summary>
     public static string DefaultOf(string name) => $"nextval({Identifiers.QuoteText(QuotedNameOf(name))}::regclass)";
 
-    /// <summary>Returns the stored name in a default that calls nextval; null for other defaults.</summary>
+    /// <summary>Returns the stored name in a default that only calls nextval, and has no tree; null for other defaults.</summary>
     public static string? NameIn(ColumnSpec column)
     {
-        if (column.DefaultFunction is not { } text || !text.StartsWith("nextval('", StringComparison.Ordinal)
+        if (column is not { DefaultFunction: { } text, Tree: null } || !text.StartsWith("nextval('", StringComparison.Ordinal)
             || NextValue().Match(text.Replace("''", "'", StringComparison.Ordinal)) is not { Success: true, Groups: var parts })
         {
             return null;

@@ -142,6 +142,7 @@ internal sealed class CatalogCommit(GatewayServices core)
         {
             var (plan, error) = await decide();
             var isForced = plan?.IsForced is true;
+            plan = plan is null ? null : plan with { Writes = RequestedExpressions.Bind(core.View, plan.Writes) };
             if (plan is { Writes: var writes } && (SequenceLinks.AreConcerned(writes) || ForeignKeyRecords.AreConcerned(core.View, writes)
                 || UseLinks.AreConcerned(core.View, writes)))
             {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -27,6 +28,14 @@ internal static class StoredRoutines
     /// <summary>Returns the routines of a record, in its order. Other records have none.</summary>
     public static ImmutableArray<SqlRoutine> In(TableSpec? record) => record is null || record.Routines.IsEmpty ? []
         : s_parsed.GetValue(record, static spec => new([.. spec.Routines.Select(one => Parse(spec, one))])).Value;
+
+    /// <summary>Returns the value for <see cref="RoutineSpec.Defaults"/>.</summary>
+    /// <exception cref="SqlException">A default has a part that cannot be stored.</exception>
+    public static ImmutableArray<ExpressionTree> DefaultsOf(RoutineSyntax routine) =>
+    [
+        .. routine.Parameters.Select(static one => one.BoundDefault).OfType<Expression>()
+            .Select(static bound => TableExpression.OfParameter(tree: null).With(bound, table: null, storesTree: true).Tree!),
+    ];
 
     /// <summary>Returns the stored names of the tables, views, enums and domains among the types of a routine.</summary>
     public static IEnumerable<string> TypesOf(SqlRoutine routine) =>
@@ -57,12 +66,20 @@ internal static class StoredRoutines
 
     /// <summary>True unless a record keeps all its routines as they are, and gets no others.</summary>
     public static bool HasOtherCode(TableSpec before, TableSpec? after) =>
-        !before.Routines.Select(static one => one.Text).SequenceEqual((after?.Routines ?? []).Select(static one => one.Text));
+        !before.Routines.Select(WithoutComment).SequenceEqual((after?.Routines ?? []).Select(WithoutComment));
 
     /// <summary>True if a record has routines, and another name than the one by which calls look for them.</summary>
     public static bool IsMisnamed(TableSpec record) =>
         In(record) is [var first, ..] && NameOf(first.Schema, first.Syntax.Name) != DroppedTables.PlainName(record.Name);
 
-    private static SqlRoutine Parse(TableSpec record, RoutineSpec routine) =>
-        new(QualifiedNames.SchemaOf(record.Name), routine.Id, RoutineParser.ParseStored(routine.Text));
+    private static RoutineSpec WithoutComment(RoutineSpec routine) => routine with { Comment = null };
+
+    private static SqlRoutine Parse(TableSpec record, RoutineSpec routine)
+    {
+        var (syntax, trees) = (RoutineParser.ParseStored(routine.Text), new Queue<ExpressionTree>(routine.Defaults));
+        var parameters = syntax.Parameters.Select(one => one.Default is not null && trees.TryDequeue(out var tree)
+            ? one with { BoundDefault = TableExpression.OfParameter(tree).Bind(table: null) }
+            : one);
+        return new(QualifiedNames.SchemaOf(record.Name), routine.Id, syntax with { Parameters = [.. parameters] });
+    }
 }

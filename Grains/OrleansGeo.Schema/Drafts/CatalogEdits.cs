@@ -7,6 +7,9 @@ namespace OrleansGeo.Schema.Drafts;
 /// <summary>Sets or removes a comment in a table. REST has no such request.</summary>
 internal sealed record CommentChange(TableRef Table, TableComment Comment);
 
+/// <summary>Makes a unique index a constraint with a name. REST has no such request.</summary>
+internal sealed record IndexChange(TableRef Table, string Index, string Name);
+
 /// <summary>One change of a table or schema.</summary>
 /// <param name="Request">
 /// The request of REST with the same effect, or a <see cref="TableReplacement"/>, <see cref="SchemaChange"/>,
@@ -76,6 +79,9 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>The ids of the records that have got a dependent. The draft must hold them.</summary>
     public List<long> Needed { get; } = [];
 
+    /// <summary>The new places of the renamed routines, by the identities of their former records and their ids.</summary>
+    public Dictionary<(long Record, int Id), RoutinePlace> MovedRoutines { get; } = [];
+
     /// <summary>The work on rows, in the order in which it must be done.</summary>
     public List<RowWork> Work { get; } = [];
 
@@ -100,6 +106,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         DefinitionChange change => Change(change.Table, table => Redefine(table, change)),
         SequenceChange change => Change(change.Table, table => ChangeSequence(table, change)),
         CommentChange change => Change(change.Table, table => SetComment(table, change.Comment)),
+        IndexChange change => Change(change.Table, table => MakeConstraint(table, change)),
         ForeignKeyChange change => Change(change.Table, table => ChangeForeignKey(table, change)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit)),
     };
@@ -107,7 +114,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     /// <summary>Ends the changes of a statement. Returns null, or the error if a record has lost what it needs.</summary>
     public GeoError? Finish()
     {
-        if (new TypeUpdates(this, database.Name).Apply() is { } error)
+        if ((new TypeUpdates(this, database.Name).Apply() ?? new NameUpdates(this, _before, database.Name).Apply()) is { } error)
         {
             return error;
         }
@@ -178,12 +185,30 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             return Successors.Changed;
         }
 
+        if (change.Moved is var (id, place))
+        {
+            MovedRoutines[(record.Identity, id)] = place;
+        }
+
         var changed = change.Next is { } next ? IndexSteps.Newer(record) with { Spec = next } : DroppedTables.Kept(record);
 
         // A repeated request may lack a column that was generated when it was first executed.
         var dropsExpression = record.Spec.Columns.Zip(changed.Spec.Columns)
             .Any(static pair => pair.First.GeneratedAs != pair.Second.GeneratedAs);
         return Write(record, dropsExpression ? TableHistory.KeepColumns(record, changed) : changed);
+    }
+
+    private GeoError? MakeConstraint(TableInfo table, IndexChange change)
+    {
+        if (table.Spec.Indexes.FirstOrDefault(one => one.Name == change.Index) is not { Unique: true, IsComputed: false } index)
+        {
+            return Successors.Changed;
+        }
+
+        var indexes = table.Spec.Indexes.Replace(index, index with { Role = IndexRole.Unique });
+        var next = table with { Spec = table.Spec with { Indexes = indexes } };
+        return change.Name == change.Index ? Write(table, IndexSteps.Newer(next))
+            : Alter(next, new TableAlteration.RenameIndex(change.Index, change.Name));
     }
 
     private GeoError? SetComment(TableInfo table, TableComment comment)
@@ -261,6 +286,12 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
     private GeoError? ChangeSequence(TableInfo sequence, SequenceChange change)
     {
+        if (change is SequenceChange.Continue next)
+        {
+            Work.Add(new RowWork.ContinueCounter(sequence, next.Former, next.Position));
+            return null;
+        }
+
         var (tables, error) = SequenceEdits.Apply(View, sequence, change);
         if ((error ??= WriteAll(tables)) is null && change is SequenceChange.SetOptions { Counter.SequenceRestart: null })
         {

@@ -6,4 +6,10 @@ namespace OrleansGeo.Schema.Drafts;
 internal sealed record DefinitionChange(TableInfo Planned, TableSpec? Next)
 {
     public TableRef Table => new(Planned.Database, Planned.Spec.Name);
+
+    /// <summary>The id of a routine that leaves the record because of its new name, and its new place. Its users follow it.</summary>
+    public (int Id, RoutinePlace Place)? Moved { get; init; }
 }
+
+/// <summary>The stored name of a record of routines, and the id of one of them.</summary>
+internal sealed record RoutinePlace(string Record, int Id);

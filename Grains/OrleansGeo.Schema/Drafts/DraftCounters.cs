@@ -5,19 +5,29 @@ namespace OrleansGeo.Schema.Drafts;
 /// <summary>Lets the new counter of an altered sequence continue after the last value of its former one.</summary>
 internal sealed class DraftCounters(GatewayServices core, DraftServices services, CatalogDraft draft, DraftHolds holds)
 {
-    /// <summary>Returns null when the new counter is set. The sequence is closed first, so that its last value stays the last.</summary>
+    /// <summary>Returns null when the new counter is set. The former one is locked first, so that its last value stays the last.</summary>
     public async Task<GeoError?> ContinueAsync(RequestState scope, RowWork.ContinueCounter work)
     {
-        var (violation, error) = await holds.MakeExclusiveAsync(scope, [work.Table.Id]) is { } open ? (null, open)
-            : await services.RepeatAsync(scope, step => CopyAsync(step, work));
+        if (await holds.MakeExclusiveAsync(scope, work.Tables.Select(static table => table.Id).Distinct()) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var (violation, error) = await services.RepeatAsync(scope, step => CopyAsync(step, work));
         return error ?? violation;
     }
 
     private async Task<(GeoError? Violation, GeoError? Error)> CopyAsync(RequestState scope, RowWork.ContinueCounter work)
     {
         var counter = new SequenceCounter(core, draft.Usable(work.Table), 0);
+        var former = new SequenceCounter(core, draft.Usable(work.Former), work.Position);
         scope.AddTable(counter.Table);
-        var (last, isCalled, error) = await new SequenceCounter(core, draft.Usable(work.Former), 0).ReadLastAsync(scope);
+        if (work.Former.Id != work.Table.Id)
+        {
+            scope.AddTable(former.Table);
+        }
+
+        var (last, isCalled, error) = await former.ReadLastAsync(scope);
         if (error is not null)
         {
             return (null, error);

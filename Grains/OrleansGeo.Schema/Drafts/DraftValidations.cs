@@ -5,8 +5,10 @@ namespace OrleansGeo.Schema.Drafts;
 /// <summary>
 /// Tests the rows of a table for a new constraint of a draft. The table is closed first, so its stored rows no longer change, and they need
 /// not be reads of the transaction. The rows that the transaction writes count instead of the stored ones.
+/// A check that calls a function needs <c>evaluate</c>.
 /// </summary>
-internal sealed class DraftValidations(GatewayServices core, DraftServices services, CatalogDraft draft, DraftHolds holds)
+internal sealed class DraftValidations(
+    GatewayServices core, DraftServices services, CatalogDraft draft, DraftHolds holds, DraftEvaluator? evaluate = null)
 {
     /// <summary>Test builds only: the rows that the transaction has written are not tested.</summary>
     public const string BugSkipsOwnRows = "drafts.validation-skips-own-rows";
@@ -100,6 +102,14 @@ internal sealed class DraftValidations(GatewayServices core, DraftServices servi
     private async Task<GeoError?> TestAsync(RequestState scope, RowWork.TestRows work, IReadOnlyList<FoundValue> rows, HlcTimestamp at)
     {
         var (layout, pin) = (RowLayout.Of(work.Table), services.Tests.Pin(at));
+        if (work.Constraint.NeedsSql)
+        {
+            RowFault? found = null;
+            var error = await evaluate!(
+                scope, rows.Count, async sql => found = await RowTests.FindFaultAsync(layout, work.Constraint, rows, sql));
+            return error ?? (found is null ? null : DraftServices.Violation(found.SqlState, found.Description));
+        }
+
         var (fault, unread) = await services.Tests.FindFaultAsync(scope, layout, work.Constraint, rows, pin, draft.Transaction.Writes);
         if (fault is not null || unread is not null)
         {

@@ -2,6 +2,9 @@ using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Schema.Drafts;
 
+/// <summary>Does the same as <see cref="ITreeRunner.EvaluateAsync"/>, in the transaction and the session of a draft.</summary>
+internal delegate Task<GeoError?> DraftEvaluator(RequestState scope, int rows, Func<TreeEvaluation, ValueTask> work);
+
 /// <summary>Work on the rows of a table that must succeed before a change can be published. Closed.</summary>
 internal abstract record RowWork
 {
@@ -29,8 +32,11 @@ internal abstract record RowWork
         public override IEnumerable<TableInfo> Tables => [Table, Former];
     }
 
-    /// <summary>Sets the new counter of a sequence from that of its former definition.</summary>
-    public sealed record ContinueCounter(TableInfo Table, TableInfo Former) : RowWork(Table);
+    /// <summary>Sets the new counter of a sequence from its former one, which belongs to the column at a position.</summary>
+    public sealed record ContinueCounter(TableInfo Table, TableInfo Former, int Position = 0) : RowWork(Table)
+    {
+        public override IEnumerable<TableInfo> Tables => [Table, Former];
+    }
 
     /// <summary>Tests each row for a constraint.</summary>
     public sealed record TestRows(TableInfo Table, NewConstraint Constraint) : RowWork(Table)

@@ -14,6 +14,9 @@ internal abstract record SequenceChange
     /// <param name="Counter">Its column afterwards. Without a restart value, the new counter continues the former one.</param>
     public sealed record SetOptions(TableRef Table, ColumnSpec Planned, ColumnSpec Counter) : SequenceChange(Table);
 
+    /// <summary>Lets a new sequence continue after the last value of the column at a position of a table.</summary>
+    public sealed record Continue(TableRef Table, TableInfo Former, int Position) : SequenceChange(Table);
+
     /// <summary>Gives it to a column of a table in its database, or to none.</summary>
     public sealed record SetOwner(TableRef Table, (string Table, string Column)? Owner) : SequenceChange(Table);
 

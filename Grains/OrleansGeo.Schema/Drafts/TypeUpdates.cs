@@ -38,7 +38,8 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
 
     private GeoError? Update(TableInfo record)
     {
-        var (changes, steps) = (new TypeCopies(Objects.FindRecord).ChangesOf(record), new List<TableEdit>());
+        var copies = new TypeCopies(Objects.FindRecord);
+        var (changes, steps) = (copies.ChangesOf(record), new List<TableEdit>());
         for (var i = 0; i < changes.Length; i++)
         {
             var column = record.Spec.Columns[i];
@@ -59,9 +60,9 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
             }
         }
 
-        if (Array.Exists(changes, static type => type is not null))
+        if (Array.Exists(changes, static type => type is not null) || copies.ChangesInExpressions(record).Any())
         {
-            steps.Insert(0, new(new DefinitionChange(record, TypeCopies.WithTypes(record.Spec, changes))));
+            steps.Insert(0, new(new DefinitionChange(record, copies.Updated(record, changes))));
         }
 
         return steps.Select(edits.Apply).FirstOrDefault(static error => error is not null);

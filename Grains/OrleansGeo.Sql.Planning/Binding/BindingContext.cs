@@ -18,6 +18,12 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
 
     public ColumnRegistry Columns { get; } = new();
 
+    /// <summary>True if the result becomes a part of the definition of a table, and not of a plan.</summary>
+    public bool IsForDefinition { get; init; }
+
+    /// <summary>True if the names of the statement can stand for whole rows, and its calls can need a gateway.</summary>
+    public bool IsForPlan => catalog is not null && !IsForDefinition;
+
     public ExpressionSyntax? AsOfSystemTime { get; init; }
 
     /// <summary>The names of columns and scalar subqueries, by their offset. The text alone does not always tell them.</summary>

@@ -17,7 +17,7 @@ internal static class CallBinder
         }
 
         // The text of a stored expression would lose the word VARIADIC.
-        if (call.Arguments is [.. var before, ArgumentSyntax { Name: null } array] && scope.Statement.Catalog is not null)
+        if (call.Arguments is [.. var before, ArgumentSyntax { Name: null } array] && scope.Statement.IsForPlan)
         {
             RequirePlain(call);
             return VariadicCalls.Resolve(scope.Resolver, call.Name, ExpressionBinder.BindAll([.. before, array.Value], scope));
@@ -51,8 +51,7 @@ internal static class CallBinder
         var function = BindBuiltIn(call, arguments, scope);
         RequirePlain(call);
 
-        // Without a catalog, the expression is not part of a statement that the gateway executes.
-        if (function is GatewayCall && scope.Statement.Catalog is null)
+        if (function is GatewayCall && !scope.Statement.IsForPlan)
             throw SqlException.Unsupported($"{call.Name} in {scope.Clause.Name}");
         return function;
     }
@@ -79,7 +78,7 @@ internal static class CallBinder
     {
         var resolver = scope.Resolver;
         var arguments = ExpressionBinder.BindAll(call.Arguments, scope);
-        return call.Keyword switch
+        var value = call.Keyword switch
         {
             "coalesce" => RefuseSetFunction(resolver.Coalesce(arguments), "COALESCE", scope),
             "nullif" => BindNullIf(arguments[0], arguments[1], call.Offset, scope),
@@ -95,6 +94,9 @@ internal static class CallBinder
             "current_schema" => resolver.Function("current_schema"),
             _ => throw SqlException.Unsupported(call.Keyword.ToUpperInvariant()),
         };
+        var isValue = call.Keyword is not ("coalesce" or "nullif" or "grouping" or "greatest" or "least");
+        var digits = isValue && arguments is [Constant given] ? $"({given.Value.AsInt64})" : "";
+        return isValue && scope.Statement.IsForDefinition ? new KeywordValue(call.Keyword.ToUpperInvariant() + digits, value) : value;
 
         Expression Now(string type) => resolver.Cast(resolver.Function("now"), WithPrecision(type), CastContext.Explicit);
 

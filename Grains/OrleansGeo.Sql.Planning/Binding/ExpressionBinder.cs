@@ -161,8 +161,6 @@ internal static class ExpressionBinder
     private static Expression BindCast(CastSyntax cast, Scope scope)
     {
         var type = BindType(cast.Type, scope);
-        if (cast.Operand is LiteralSyntax)
-            scope.Statement.Literals?.NoteCast(cast.Operand.Offset);
         var operand = cast.Operand is ArraySyntax array && type.Element is not null
             ? scope.Resolver.Array(BindAll(array.Elements, scope), type)
             : Bind(cast.Operand, scope);

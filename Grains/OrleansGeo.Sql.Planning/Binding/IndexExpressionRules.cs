@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
@@ -48,8 +49,9 @@ internal static class IndexExpressionRules
     }
 
     /// <summary>Tells if PostgreSQL counts a node, without its children, as not immutable.</summary>
-    public static bool IsMutable(Expression node) => (node.OwnVolatility != Volatility.Immutable && ZoneOf(node) is null)
-        || TimeUses.Of(node) != TimeUse.None || (node is Call call && s_stable.Contains(call.Function.Name));
+    public static bool IsMutable(Expression node) => node is RoutineCall own ? own.Target.Routine.Syntax.Volatility != Volatility.Immutable
+        : (node.OwnVolatility != Volatility.Immutable && ZoneOf(node) is null)
+            || TimeUses.Of(node) != TimeUse.None || (node is Call call && s_stable.Contains(call.Function.Name));
 
     private static Expression? ZoneOf(Expression node) =>
         node is Call { Function.Name: "timezone", Arguments: [{ Type.IsString: true } zone, _] } ? zone : null;

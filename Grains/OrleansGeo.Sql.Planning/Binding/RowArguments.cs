@@ -27,7 +27,7 @@ internal static class RowArguments
 
         // A stored check can have no record, and those of earlier versions convert their row to jsonb.
         var takesRow = call.Name is "to_jsonb" or "jsonb_build_array" || (call.Name == "jsonb_build_object" && index % 2 == 1);
-        return scope.Statement.Catalog is null && takesRow && NameResolution.FindWholeRow(syntax, scope) is { } relation
+        return !scope.Statement.IsForPlan && takesRow && NameResolution.FindWholeRow(syntax, scope) is { } relation
             ? ObjectOf(relation, syntax.Offset, scope)
             : null;
     }

@@ -18,7 +18,7 @@ internal static class RowBinder
         foreach (var field in row.Fields)
         {
             // A stored expression must name each column that it uses.
-            if (scope.Statement.Catalog is not null && TryExpand(field, scope) is { } columns)
+            if (scope.Statement.IsForPlan && TryExpand(field, scope) is { } columns)
                 values.AddRange(columns.Select(column => column.Value));
             else
                 values.Add(ExpressionBinder.Bind(field, scope));
@@ -43,7 +43,7 @@ internal static class RowBinder
     {
         if (syntax.Name is not { } name)
             throw SqlException.Unsupported("the expansion of a row with * in this place");
-        if (scope.Statement.Catalog is not null && QualifierOf(syntax.Operand, scope) is { } table)
+        if (scope.Statement.IsForPlan && QualifierOf(syntax.Operand, scope) is { } table)
             return NameResolution.BindColumn(new(table, name, syntax.Operand.Offset), scope);
 
         var record = ExpressionBinder.Bind(syntax.Operand, scope);
@@ -66,7 +66,7 @@ internal static class RowBinder
             return NameResolution.Use(relation.Columns[0].Value, scope, offset);
 
         // The stored text would name its table, and would depend on columns that it does not name.
-        if (scope.Statement.Catalog is null)
+        if (!scope.Statement.IsForPlan)
             throw SqlException.Unsupported($"the whole row of \"{relation.Name}\" in {scope.Clause.Name}", offset);
 
         var columns = relation.Columns.RemoveAll(column => column is { IsHidden: true, IsInWholeRow: false });

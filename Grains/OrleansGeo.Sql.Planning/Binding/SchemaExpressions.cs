@@ -1,18 +1,13 @@
 using OrleansGeo.Primitives;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>Reads the SQL that the definition of a table contains as text: types, defaults and checks.</summary>
+/// <summary>Binds the SQL in the definition of a table: its types and its expressions.</summary>
 internal static class SchemaExpressions
 {
-    private static readonly Clause s_check = new("check constraints");
-    private static readonly Clause s_predicate = new("index predicates");
-    private static readonly Clause s_generation = new("column generation expressions");
-    private static readonly Clause s_default = new("DEFAULT expressions") { ForbidsColumns = true };
-    private static readonly Clause s_conversion = new("transform expressions");
-
     /// <summary>Reads a <see cref="SqlType.Declaration"/>.</summary>
     /// <exception cref="SqlException">The text is not a supported type.</exception>
     public static SqlType ParseType(string text) => Whole(text, static tokens =>
@@ -30,58 +25,71 @@ internal static class SchemaExpressions
     /// <exception cref="SqlException">The text is not one expression.</exception>
     public static ExpressionSyntax Parse(string text) => Whole(text, ExpressionParser.Parse);
 
-    /// <summary>Binds a condition on one row. The id of each column is its position.</summary>
-    /// <exception cref="SqlException">The condition is wrong.</exception>
-    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, EvaluationContext context) =>
-        BindCheck(check, table, columns, new BindingContext(catalog: null, [], context));
-
-    /// <summary>Does the same in a context, which then has the names of the columns that the condition uses.</summary>
-    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement) =>
-        ExpressionBinder.BindCondition(check, Stored(ScopeOfRow(table, columns, statement)) with { Clause = s_check }, "CHECK");
-
-    /// <summary>Binds an expression or the predicate of an index. The id of each column is its position.</summary>
-    /// <exception cref="SqlException">It is wrong, or no index can have it.</exception>
-    public static Expression BindIndexed(
-        ExpressionSyntax value, bool isPredicate, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
+    /// <summary>
+    /// Binds an expression. A value has no cast to the type of its column, so that it can get another one; see <see cref="Assign"/>.
+    /// </summary>
+    /// <param name="syntax">The expression.</param>
+    /// <param name="place">Its place.</param>
+    /// <param name="statement">The context, with <see cref="BindingContext.IsForDefinition"/>.</param>
+    /// <exception cref="SqlException">It is wrong, or its place does not allow it.</exception>
+    public static Expression Bind(ExpressionSyntax syntax, ExpressionPlace place, BindingContext statement)
     {
-        var scope = Stored(ScopeOfRow(table, columns, statement)) with { Clause = isPredicate ? s_predicate : Clause.IndexExpression };
-        var bound = isPredicate ? ExpressionBinder.BindCondition(value, scope, "WHERE") : ExpressionBinder.Bind(value, scope);
-        IndexExpressionRules.Check(bound, isPredicate, value.Offset);
-        return bound;
+        var isDefault = place.Kind == PlaceKind.Default;
+        var scope = (isDefault ? Scope.Outermost(statement) : ScopeOfRow(place.Table, place.Columns, statement)) with
+        {
+            Clause = new($"{place.Name}s") { ForbidsColumns = isDefault, Types = isDefault ? TypeResolution.Among([place.Target!]) : null },
+        };
+        var bound = place.Kind switch
+        {
+            PlaceKind.Check => ExpressionBinder.BindCondition(syntax, scope, "CHECK"),
+            PlaceKind.IndexPredicate => ExpressionBinder.BindCondition(syntax, scope, "WHERE"),
+            _ => ExpressionBinder.Bind(syntax, scope),
+        };
+        if (bound.Contains(static node => node is Subquery))
+            throw new SqlException(SqlStates.FeatureNotSupported, $"cannot use subquery in {place.Name}", syntax.Offset);
+        if (statement.Resolver.UsedTraits.HasFlag(FunctionTraits.ReadsDefinitions))
+            throw SqlException.Unsupported($"a {place.Name} that reads the system tables", syntax.Offset);
+
+        try
+        {
+            return Complete(bound, place, statement, syntax.Offset);
+        }
+        catch (SqlException error) when (error.Offset is null)
+        {
+            throw error.At(syntax.Offset);
+        }
     }
 
-    /// <summary>Binds the expression of a generated column, with the cast to its type. The id of each column is its position.</summary>
-    /// <exception cref="SqlException">It is wrong, or its result does not follow from the row alone.</exception>
-    public static Expression BindGenerated(
-        ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, BindingContext statement)
+    /// <summary>Does the same for an expression that needs no catalog, and adds the cast to the type of its column.</summary>
+    /// <exception cref="SqlException">It is wrong.</exception>
+    public static Expression Bind(ExpressionSyntax syntax, ExpressionPlace place, EvaluationContext context)
     {
-        var scope = Stored(ScopeOfRow(table, columns, statement)) with { Clause = s_generation };
-        var bound = ExpressionBinder.Bind(value, scope);
-        if (bound.Contains(IndexExpressionRules.IsMutable))
-            throw new SqlException(SqlStates.InvalidObjectDefinition, "generation expression is not immutable", value.Offset);
-        var converted = scope.Resolver.Require(bound, type, "GENERATED ALWAYS AS");
-        return IndexExpressionRules.IsMutable(converted)
-            ? throw SqlException.Unsupported("a generated column whose cast depends on the settings of a session", value.Offset)
-            : converted;
+        var bound = Bind(syntax, place, new BindingContext(catalog: null, [], context));
+        return place.Target is { } type ? Assign(bound, type) : bound;
     }
 
-    /// <summary>Binds the USING of a new type, with the cast to that type. The id of each column is its position.</summary>
-    /// <exception cref="SqlException">The expression is wrong.</exception>
-    public static Expression BindConversion(
-        ExpressionSyntax value, string table, IReadOnlyList<SqlColumn> columns, SqlType type, EvaluationContext context, TypeLookup types)
+    /// <summary>Returns a value with the cast to the type of its column.</summary>
+    /// <exception cref="SqlException">There is no such cast.</exception>
+    public static Expression Assign(Expression value, SqlType type) => new Resolver(new()).Require(value, type, "the value of a column");
+
+    /// <summary>Refuses a text with a subquery, which no stored expression can have.</summary>
+    /// <exception cref="SqlException">It has one.</exception>
+    public static void RefuseSubqueries(string text, string place, int? offset = null)
     {
-        var scope = ScopeOfRow(table, columns, new(catalog: null, [], context));
-        return BindWithoutSession(value, scope with { Clause = s_conversion with { Types = types } }, type, "USING");
+        for (var tokens = new TokenCursor(text); tokens.Current.Kind != TokenKind.End; tokens.Take())
+        {
+            if (tokens.AtQueryInParentheses)
+                throw new SqlException(SqlStates.FeatureNotSupported, $"cannot use subquery in {place}", offset ?? tokens.Offset);
+        }
     }
 
-    /// <summary>Binds the default of a column, with the cast to its type.</summary>
-    /// <exception cref="SqlException">The expression is wrong.</exception>
-    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context, TypeLookup? types = null)
+    /// <summary>Returns the name that an expression gives to its column of an index.</summary>
+    public static string NameOfIndexPart(string text, HashSet<string> columns)
     {
-        types ??= type.Definition is null ? null : TypeResolution.Among([type]);
-        var clause = types is null ? s_default : s_default with { Types = types };
-        var scope = Stored(Scope.Outermost(new(catalog: null, [], context)));
-        return BindWithoutSession(value, scope with { Clause = clause }, type, "DEFAULT");
+        var statement = new BindingContext(catalog: null, [], new());
+        foreach (var token in Lexer.Split(text).Where(token => columns.Contains(token.Text)))
+            statement.ResolvedNames[token.Offset] = token.Text;
+        return ResultNames.Of(Parse(text), statement) is var name && name == ResultNames.Unnamed ? "expr" : name;
     }
 
     /// <summary>Returns the scope of an expression on one row. The id of each column is its position.</summary>
@@ -93,19 +101,25 @@ internal static class SchemaExpressions
         return scope with { Relations = [new(QualifiedNames.LocalOf(table), [.. values]) { Schema = QualifiedNames.SchemaOf(table) }] };
     }
 
-    /// <summary>Marks the statement of a scope as one that binds a stored expression.</summary>
-    public static Scope Stored(Scope scope)
+    private static Expression Complete(Expression bound, ExpressionPlace place, BindingContext statement, int offset)
     {
-        scope.Resolver.IsForStoredExpression = true;
-        return scope;
-    }
+        if (place.IsOfIndex)
+        {
+            bound = InlinedFunction.ExpandInIndex(bound, statement);
+            IndexExpressionRules.Check(bound, place.Kind == PlaceKind.IndexPredicate, offset);
+        }
 
-    // Writes without SQL compute defaults too, and no session computes the rows of a rewrite.
-    private static Expression BindWithoutSession(ExpressionSyntax value, Scope scope, SqlType type, string construct)
-    {
-        var bound = ExpressionBinder.BindAs(value, scope, type, construct);
-        return (scope.Resolver.UsedTraits & (FunctionTraits.ReadsSession | FunctionTraits.ReadsDefinitions)) == FunctionTraits.None ? bound
-            : throw SqlException.Unsupported($"a {construct} expression that reads the session or the system tables", value.Offset);
+        if (place.Kind == PlaceKind.Generated && bound.Contains(IndexExpressionRules.IsMutable))
+            throw new SqlException(SqlStates.InvalidObjectDefinition, "generation expression is not immutable");
+        if (place.Target is not { } type)
+            return bound;
+
+        if (bound.Type.Kind == TypeKind.Unknown)
+            bound = statement.Resolver.Cast(bound, type.Plain, CastContext.Assignment);
+        var construct = place.Kind switch { PlaceKind.Default => "DEFAULT", PlaceKind.Generated => "GENERATED ALWAYS AS", _ => "USING" };
+        if (IndexExpressionRules.IsMutable(statement.Resolver.Require(bound, type, construct)) && place.Kind == PlaceKind.Generated)
+            throw SqlException.Unsupported("a generated column whose cast depends on the settings of a session");
+        return bound;
     }
 
     private static T Whole<T>(string text, Func<TokenCursor, T> parse)

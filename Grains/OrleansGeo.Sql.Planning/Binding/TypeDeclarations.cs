@@ -32,16 +32,15 @@ internal static class TypeDeclarations
     }
 
     /// <summary>Returns a check of a domain with a base type.</summary>
-    public static DomainCheck CheckOf(string name, string text, SqlType baseType) => new(name, text, () => Bind(text, baseType).Bound);
+    public static DomainCheck CheckOf(string name, string text, SqlType baseType) =>
+        new(name, text, () => TextExpression.Read(text, PlaceOfCheck(baseType)).Bound);
 
-    /// <summary>Binds the condition of such a check.</summary>
-    /// <exception cref="SqlException">It is wrong.</exception>
-    public static StoredExpression Bind(string text, SqlType baseType) =>
-        StoredExpression.OfCheck(text, table: "", [new(Value, baseType.WithoutDomain, IsNullable: true)]);
+    public static ExpressionPlace PlaceOfCheck(SqlType baseType) =>
+        new(PlaceKind.Check, Table: "", [new(Value, baseType.WithoutDomain, IsNullable: true)]);
 
-    /// <summary>Returns the function that binds such a condition with the settings of a session.</summary>
-    public static StoredLiterals.Binding BindingOf(SqlType baseType) => (syntax, context) =>
-        SchemaExpressions.BindCheck(syntax, table: "", [new(Value, baseType.WithoutDomain, IsNullable: true)], context);
+    /// <summary>Returns the tree of the default of a domain, or null.</summary>
+    public static Expression? DefaultOf(DomainType? domain) =>
+        domain?.Rules.Default is { } text ? TextExpression.Read(text, ExpressionPlace.OfDefault(domain.Base.WithoutDomain)).Bound : null;
 
     private static TypeIdentity ParseIdentity(TokenCursor tokens)
     {

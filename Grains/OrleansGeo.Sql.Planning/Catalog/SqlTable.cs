@@ -22,6 +22,12 @@ internal interface ISqlCatalog : ICollationCatalog
 
     /// <summary>Returns the functions and procedures with a name.</summary>
     ImmutableArray<SqlRoutine> FindRoutines(string schema, string name) => [];
+
+    /// <summary>Returns the function that a stored expression calls, or null.</summary>
+    SqlRoutine? FindRoutine(ObjectLink link) => null;
+
+    /// <summary>Does the same for the table and the column that have the counter of a sequence.</summary>
+    (SqlTable Table, int Column)? FindSequence(ObjectLink link) => null;
 }
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
@@ -55,7 +61,8 @@ internal abstract record ColumnDefault
     public sealed record Fixed(SqlValue Value) : ColumnDefault;
 
     /// <summary>An expression without columns, such as <c>now()</c>.</summary>
-    public sealed record Evaluated(string Text) : ColumnDefault;
+    /// <param name="Bind">Returns its tree. Most statements never need it.</param>
+    public sealed record Evaluated(Func<Expression> Bind) : ColumnDefault;
 
     /// <summary>The next value of the column's own sequence.</summary>
     /// <param name="IsAlways">GENERATED ALWAYS: a statement may give a value only with OVERRIDING SYSTEM VALUE.</param>
@@ -73,7 +80,8 @@ internal abstract record ColumnDefault
     }
 
     /// <summary>An expression on the other columns, which holds after every INSERT and UPDATE. A statement cannot give a value.</summary>
-    public sealed record Computed(string Text) : ColumnDefault;
+    /// <param name="Bind">Returns its tree. The id of each column is its position.</param>
+    public sealed record Computed(Func<Expression> Bind) : ColumnDefault;
 }
 
 /// <summary>A table as the binder and the optimiser see it.</summary>
@@ -113,6 +121,12 @@ internal sealed record SqlTable(
 
     /// <summary>Whether its rows must pass checks, which the sink knows.</summary>
     public bool HasChecks { get; init; }
+
+    /// <summary>
+    /// Returns the checks that the plan must make, because they call functions or read the session; null for none. Each fails for a row
+    /// that violates it. The id of each column is its position.
+    /// </summary>
+    public Func<ImmutableArray<Expression>>? CallingChecks { get; init; }
 
     /// <summary>The kinds of its enabled triggers. The host of a statement knows the rest.</summary>
     public ImmutableArray<(TriggerEvent Event, bool IsBefore, bool IsForRows)> Triggers { get; init; } = [];

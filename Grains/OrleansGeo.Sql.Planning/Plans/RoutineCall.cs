@@ -23,6 +23,9 @@ internal sealed record BoundRoutine(SqlRoutine Routine, ImmutableArray<SqlType> 
     /// <summary>True if an aggregate calls it. That happens after the rows of the group were read, and not while they are.</summary>
     public bool IsOfAggregate { get; init; }
 
+    /// <summary>True if a check, default or generated column calls it. A change of the function then changes that table too.</summary>
+    public bool IsOfDefinition { get; init; }
+
     /// <summary>True if it may write, and sees what its calling statement has written.</summary>
     public bool IsVolatile => Routine.Syntax.Volatility == Volatility.Volatile && !IsOfAggregate;
 }

@@ -101,12 +101,15 @@ internal sealed class DefinitionRunner(SqlServices sql)
             return await RunAsync(request, statement);
         }
 
-        if (await new PlanRun(sql, request, plan, origin) { MayDraft = statement is not DatabaseStatement }.TryRunAsync() is { } notices)
+        var notices = await new PlanRun(sql, request, plan, origin) { MayDraft = statement is not DatabaseStatement }.TryRunAsync();
+        if (notices is not null && !plan.IsPreparation)
         {
             return new([], []) { Command = statement.Command, Notices = [.. notices] };
         }
 
-        return await RunAsync(request, statement);
+        // An idempotency key always gets the same plan, so the work after a preparation needs another key.
+        var key = notices is null || request.IdempotencyKey is null ? request.IdempotencyKey : $"{request.IdempotencyKey}/prepared";
+        return await RunAsync(request with { IdempotencyKey = key }, statement);
     }
 
     private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps

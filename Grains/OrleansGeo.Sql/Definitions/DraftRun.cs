@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Transactions;
 
@@ -17,6 +18,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     private readonly DraftHolds _holds = new(sql.Core, sql.Drafts, draft);
     private TimeSettings _times = SessionTimes.Default;
     private HlcTimestamp _now;
+    private SqlConnection? _connection;
 
     /// <summary>The steps of the last plan, as the audit log names them.</summary>
     public ImmutableArray<AuditName> Changes { get; private set; } = [];
@@ -59,7 +61,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var view = draft.View;
             var plan = await sql.Planning.RunAsync(scope, () => makePlan(view));
             (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
-            _now = plan.Now ?? _core.Defaults.Clock.Read();
+            (_now, _connection) = (plan.Now ?? _core.Defaults.Clock.Read(), plan.Connection);
             DraftPlacement.ReplaceMoves(plan, view, draft);
 
             var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
@@ -67,6 +69,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var inputs = new DefaultInputs(_now, scope.Options.Region ?? _core.Host.Self.Region, 0);
             var edits = new CatalogEdits(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0));
             var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
+            await RequireVersionAsync(scope, edits);
             var deferred = PendingDefinitions.Follow(draft.Transaction.Writes.Deferred, plan, view, edits);
 
             var read = edits.Work.SelectMany(static work => work.Tables).Select(static table => table.Id);
@@ -77,7 +80,10 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
                 try
                 {
                     await CompleteAsync(scope, edits, causes, deferred, isOnlyStep: plan.Steps.Count == 1);
-                    return plan.Notices;
+                    if (!plan.IsPreparation)
+                    {
+                        return plan.Notices;
+                    }
                 }
                 catch (SqlException failure) when (plan.NeedsRewrite(failure))
                 {
@@ -130,8 +136,22 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         var along = IsLastStatement ? edits.Changed.Keys
             : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
         ImmutableArray<byte> secret = [.. _core.RandomId(), .. _core.Host.TokenSecret.Span];
-        return new DraftReplacement(_core, sql.Drafts, draft, work)
+        return new DraftReplacement(_core, sql.Drafts, draft, work, EvaluateAsync)
             .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, _times, random, secret));
+    }
+
+    private async Task<GeoError?> EvaluateAsync(RequestState scope, int rows, Func<TreeEvaluation, ValueTask> work)
+    {
+        var error = await new WriteTriggers(sql, scope.Fork(), draft.Transaction, _connection).EvaluateAsync(rows, work);
+        return error is { Code: TriggerErrors.Code } ? DraftServices.Violation(error.Facts![SqlFacts.State], error.Detail) : error;
+    }
+
+    private async Task RequireVersionAsync(RequestState scope, CatalogEdits edits)
+    {
+        foreach (var table in _core.View.Version < ClusterVersions.Newest ? edits.Changed.Values : [])
+        {
+            StepErrors.Require(await DefinitionErrors.CheckVersionAsync(_core, scope, table.Spec));
+        }
     }
 
     // Returns the step of each piece of work.
@@ -172,7 +192,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         draft.UpdateTransaction();
         foreach (var (work, step) in edits.Work.Zip(causes))
         {
-            var validations = new DraftValidations(_core, sql.Drafts, draft, _holds);
+            var validations = new DraftValidations(_core, sql.Drafts, draft, _holds, EvaluateAsync);
             var error = await (work switch
             {
                 RowWork.TestRows test when IsEnforced(test, step) => validations.TestEnforcedAsync(scope, test),

@@ -67,7 +67,8 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
             throw new SqlException(SqlStates.SerializationFailure, "a large TRUNCATE cannot be optimistic; begin the transaction again");
         }
 
-        await ReplanningAsync(new DraftRun(sql, await block.DraftAsync(_scope)).RunAsync(_scope, _ => new() { Steps = [.. Steps()] }));
+        var run = new DraftRun(sql, await block.DraftAsync(_scope));
+        await ReplanningAsync(run.RunAsync(_scope, view => new() { Steps = [.. Steps(), .. Restarts(view)] }));
         return Result;
     }
 
@@ -96,20 +97,27 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         ];
     }
 
-    // Nodes keep cached values of a sequence until it has another counter.
+    private IEnumerable<DefinitionStep> Restarts(SystemView view) =>
+        from table in RestartsIdentity ? plan.Truncated : []
+        from sequence in ObjectGraph.Of(view, table.Database).OwnedBy(table.Spec.Columns)
+        let counter = sequence.Spec.Columns[0]
+        select new DefinitionStep.OnSequence(new SequenceChange.SetOptions(
+            new(table.Database, sequence.Spec.Name), counter, counter with { SequenceRestart = counter.Sequence!.Start }));
+
     private async Task<bool> IsLargeAsync()
     {
+        var needsNewCounters = RestartsIdentity && plan.Truncated.Any(NeedsNewCounter);
         if (plan.Truncated.Any(static table => table.HasTriggersFor(TriggerEvent.Truncate)))
         {
-            if (RestartsIdentity && plan.Truncated.Any(CachesValues))
+            if (needsNewCounters)
             {
-                throw SqlException.Unsupported("RESTART IDENTITY of a cached sequence, in a TRUNCATE that fires triggers,");
+                throw SqlException.Unsupported("RESTART IDENTITY of a cached or owned sequence, in a TRUNCATE that fires triggers,");
             }
 
             return false;
         }
 
-        if (PlantedBug.Is(Always) || (RestartsIdentity && plan.Truncated.Any(CachesValues)))
+        if (PlantedBug.Is(Always) || needsNewCounters)
         {
             return true;
         }
@@ -123,6 +131,7 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         return rows.Value!.Rows > DeletedRowsMax;
     }
 
-    private bool CachesValues(TableInfo table) => table.Spec.Columns.Index()
-        .Any(one => one.Item.Sequence is not null && new SequenceCounter(sql.Core, table, one.Index).Block > 1);
+    // Nodes keep cached values of a sequence until it has another counter. An owned sequence is restarted by DDL.
+    private bool NeedsNewCounter(TableInfo table) => table.Spec.Columns.Index().Any(one => one.Item.OwnedSequence is not null
+        || (one.Item.Sequence is not null && new SequenceCounter(sql.Core, table, one.Index).Block > 1));
 }

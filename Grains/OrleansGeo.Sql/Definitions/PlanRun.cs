@@ -84,9 +84,11 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     // The draft rewrites a table whose key was dropped.
     private static bool NeedsDraft(DefinitionStep step) =>
         step.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement or DefinitionChange
+            or IndexChange
             or CreateTable { Spec: { Columns: [{ SequenceLimits: not null }] } or { Kind: not RecordKind.Table } }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
         || (step.Request is CreateTable create && create.Spec.Columns.Any(static one => (one.SequenceName ?? one.GeneratedAs) is not null))
+        || step.Request is AddCheck { Check.Tree.NeedsSql: true }
         || (step.Request is SetSqlType set && TypeRecords.Parse(set.SqlType) is not null);
 
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop } drop

@@ -43,8 +43,40 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
             return (completed, Convert.ToHexString(run.Core.RandomId().AsSpan()));
         });
         var generates = table.Spec.Columns.Any(static column => column.HasRandomUuid);
-        return writes.Select((row, i) =>
+        var rows = writes.Select((row, i) =>
             new ImportedRow(batch[i].Index, row, generates ? RequestIds.FromKey(table.Database, seed, i) : []));
+        if (!RowLayout.Of(table).HasCallingRules)
+        {
+            return rows;
+        }
+
+        return await OnGatewayAsync(() => ApplyCallingRulesAsync([.. rows]));
+    }
+
+    // The plan of the COPY has these rules too, but an import does not run it.
+    private async Task<ImportedRow[]> ApplyCallingRulesAsync(ImportedRow[] rows)
+    {
+        var (layout, position, refusal) = (RowLayout.Of(write.CurrentOf(table)), 0, default(GeoError));
+        var called = layout.Table.Spec.Columns.Index().Where(static one => CallingRules.IsGenerated(one.Item)).ToList();
+        var error = await CalledDefaults.EvaluateAloneAsync(run.Core, run.Scope, table, rows.Length, async sql =>
+        {
+            for (var i = 0; i < rows.Length && refusal is null; i++)
+            {
+                position = rows[i].Position;
+                var (given, mapped) = (rows[i].Write, Map([rows[i]])[0]);
+                var row = layout.Decode(mapped.Row.Key.AsSpan(), mapped.Write.Value.Span);
+                refusal = (await layout.Constraints.Calling!.CompleteAsync(row, sql))?.ToError(table);
+                var others = given.Values.Where(value => !called.Exists(one => one.Index == layout.PositionOf(value.Key)));
+                var computed = called.Select(one => KeyValuePair.Create(one.Item.Name, row[one.Index]));
+                rows[i] = rows[i] with { Write = given with { Values = [.. others, .. computed] } };
+            }
+        });
+        if ((error ?? refusal) is { } failure)
+        {
+            throw new StoreFailedException(SqlErrors.With(failure, SqlCopyData.RowFact, $"{position}"));
+        }
+
+        return rows;
     }
 
     private StepWrite[] Map(IEnumerable<ImportedRow> rows)

@@ -1,4 +1,5 @@
 using OrleansGeo.Schema;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql;
@@ -83,6 +84,17 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public ImmutableArray<SqlRoutine> FindRoutines(string schema, string name) => StoredRoutines.In(RecordOfRoutines(schema, name)?.Spec);
 
+    public SqlRoutine? FindRoutine(ObjectLink link) => Objects.FindRecord(link.Record) is { } record
+        ? StoredRoutines.In((Named[record.Spec.Name] = record).Spec).FirstOrDefault(routine => routine.Id == link.Part)
+        : null;
+
+    public (SqlTable Table, int Column)? FindSequence(ObjectLink link)
+    {
+        var record = Objects.FindRecord(link.Record);
+        var position = link.Part == ObjectUse.Whole ? 0 : record?.ColumnIds.IndexOf(link.Part) ?? -1;
+        return record?.Spec.Columns.ElementAtOrDefault(position)?.Sequence is null ? null : (FindTable(record.Spec.Name)!, position);
+    }
+
     /// <summary>Returns the record that has the routines with a name, or null.</summary>
     public TableInfo? RecordOfRoutines(string schema, string name)
     {
@@ -125,6 +137,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
             ConflictKeys = [.. ConflictKeysOf(layout)],
             HasChecks = !table.Spec.Checks.IsEmpty,
+            CallingChecks = layout.HasCallingRules ? CallingChecksOf(layout) : null,
             Triggers = StoredTriggers.KindsOf(table),
             ReferencedBy = [.. ForeignKey.To(view, table).Select(static key => key.Child.Spec.Name).Distinct()],
         };
@@ -146,12 +159,40 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
                 : column.Sequence is { } sequence ?
                     new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
                 : SequenceObjects.NameIn(column) is { } used ? NextValueOf(column, used)
-                : column.GeneratedAs is { } generated ? new ColumnDefault.Computed(generated)
-                : (column.DefaultFunction ?? DomainColumns.DefaultOf(column)) is { } text ? new ColumnDefault.Evaluated(text)
+                : column is { GeneratedAs: not null } or { DefaultFunction: not null } || DomainColumns.DefaultOf(column) is not null
+                    ? ExpressionOf(layout, position)
                 : column.Default is { IsNull: false } value ? new ColumnDefault.Fixed(type.ToSql(value, new()))
                 : null,
         };
     }
+
+    // Only a statement that writes binds the expression.
+    private static ColumnDefault ExpressionOf(RowLayout layout, int position) => layout.IsGenerated(position)
+        ? new ColumnDefault.Computed(() => layout.Constraints.Generated!.TreeAt(position))
+        : new ColumnDefault.Evaluated(() => layout.Defaults.ExpressionAt(position) ?? RowDefaults.Bind(layout.Column(position)));
+
+    private static Func<ImmutableArray<Expression>> CallingChecksOf(RowLayout layout) =>
+        () => [.. layout.Constraints.Calling!.Checks.Select(check => Enforcing(check, layout.Table))];
+
+    // It is volatile, so that the optimizer leaves it in its place.
+    private static Call Enforcing(BoundCheck check, TableInfo table)
+    {
+        const FunctionTraits Traits = FunctionTraits.Volatile | FunctionTraits.AcceptsNulls;
+        return new(new("check", [SqlType.Boolean], SqlType.Boolean, Traits, _ => Enforce), [check.Condition], SqlType.Boolean);
+
+        SqlValue Enforce(Invocation call)
+        {
+            if (call[0].IsFalse)
+            {
+                throw new StoreFailedException(SqlErrors.OfRefusal(check.Violation.ToError(table)));
+            }
+
+            return SqlValue.True;
+        }
+    }
+
+    private static ColumnDefault.Computed RegionBy(RegionRule rule, TableSpec table) => new(() =>
+        new TableExpression(PlaceKind.Conversion, TablePrinter.RuleOf(rule, table), Tree: null).Bind(table));
 
     private ColumnDefault.NextValue NextValueOf(ColumnSpec column, string written) =>
         Objects.FindSequence(column.UsedSequence) is { } sequence ? new(sequence.Spec.Name) : new(written) { IsLost = true };
@@ -163,7 +204,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     // RETURNING needs the region before the row is written, so it is chosen here, as the store would choose it.
     private ColumnDefault RegionOf(TableInfo table, ColumnSpec column) =>
         table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
-            ? new ColumnDefault.Computed(TablePrinter.RuleOf(rule, table.Spec))
+            ? RegionBy(rule, table.Spec)
             : new ColumnDefault.Fixed(SqlValue.Text(
                 column.Default is { IsNull: false } usual ? usual.AsString() : RegionalWrite.FallbackOf(table, caller).Region));
 

@@ -1,5 +1,6 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -12,6 +13,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 {
     private readonly OrderedDictionary<string, ImmutableArray<RoutineSpec>> _changed = [];
     private readonly StoreCatalog _names = catalog.ForQueries();
+    private (string Record, int Id, RoutinePlace Place)? _moved;
 
     public void Add(RoutineStatement statement)
     {
@@ -59,7 +61,8 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         if (RecordOf(name) is { } record)
         {
             var next = routines.IsEmpty ? null : SignatureUses.With(record.Spec, routines, catalog);
-            return new DefinitionStep.OnDefinition(new(record, next), action);
+            (int, RoutinePlace)? moved = _moved is { } one && one.Record == name ? (one.Id, one.Place) : null;
+            return new DefinitionStep.OnDefinition(new(record, next) { Moved = moved }, action);
         }
 
         var spec = SignatureUses.With(RowlessObjects.TableOf(name, RecordKind.Routines), routines, catalog);
@@ -76,7 +79,8 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         var replaced = record.Spec.Routines.Where(old => routines.Any(one => one.Id == old.Id && one.Text != old.Text));
         var uses = catalog.Objects.UsesOf(record.Identity)
-            .Where(one => one.Use.User == UserKind.Trigger && replaced.Any(routine => routine.Id == one.Use.Part));
+            .Where(one => one.Use.User is UserKind.Trigger or UserKind.Check or UserKind.Default or UserKind.Column
+                && replaced.Any(routine => routine.Id == one.Use.Part));
         foreach (var table in uses.Select(static one => one.User).DistinctBy(static table => table.Id))
         {
             if (!TemporaryNames.IsTable(table.Spec.Name))
@@ -108,14 +112,39 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    private void Put(string schema, RoutineSyntax routine, int? id, string? comment)
+    private RoutinePlace Put(string schema, RoutineSyntax routine, int? id, string? comment)
     {
         CheckSettings(routine);
-        var name = StoredRoutines.NameOf(schema, routine.Name);
-        RefuseChangeOfIndexed(name, id, RoutinePrinter.Print(routine, schema: null));
+        var (name, text) = (StoredRoutines.NameOf(schema, routine.Name), RoutinePrinter.Print(routine, schema: null));
+        RefuseChangeOfIndexed(name, id, text);
         var others = SpecsOf(name).RemoveAll(one => one.Id == id);
         id ??= 1 + others.Select(static one => one.Id).DefaultIfEmpty().Max();
-        _changed[name] = [.. others.Add(new(id.Value, RoutinePrinter.Print(routine, schema: null), comment)).OrderBy(static one => one.Id)];
+        var spec = new RoutineSpec(id.Value, text, comment) { Defaults = StoredRoutines.DefaultsOf(routine) };
+        _changed[name] = [.. others.Add(spec).OrderBy(static one => one.Id)];
+        return new(name, id.Value);
+    }
+
+    // If one default has a part that no tree can store, such as currval, each call binds all of them from their texts.
+    private RoutineSyntax WithBoundDefaults(RoutineSyntax routine)
+    {
+        var (binder, types) = (new DefinitionBinder(catalog, context), DeclaredTypes.OfParameters(routine, _names));
+        if (!binder.StoresTrees || routine.Parameters.Zip(types).Any(static one => one.First.Default is not null && one.Second.HasRecords))
+        {
+            return routine;
+        }
+
+        try
+        {
+            var bound = routine with { Parameters = [.. routine.Parameters.Zip(types, Bind)] };
+            return StoredRoutines.DefaultsOf(bound).IsEmpty ? routine : bound;
+        }
+        catch (SqlException refusal) when (refusal.State == SqlStates.FeatureNotSupported)
+        {
+            return routine;
+        }
+
+        RoutineParameter Bind(RoutineParameter one, SqlType type) =>
+            one.Default is null ? one : one with { BoundDefault = binder.Bind(one.Default, ExpressionPlace.OfDefault(type)) };
     }
 
     // An index has its own copy of the body.
@@ -128,15 +157,36 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    private void Remove(SqlRoutine routine)
+    // The tree of a call has the defaults of the parameters as its arguments.
+    private void RefuseOtherDefaults(SqlRoutine former, RoutineSyntax next)
     {
-        var name = StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name);
-        if (catalog.Objects.UsesOf(RecordOf(name)!.Identity).Any(one => one.Use.Part == routine.Id))
+        var uses = catalog.Objects.UsesOf(_names.RecordOfRoutines(former.Schema, former.Syntax.Name)!.Identity);
+        var inputs = former.Syntax.Parameters.Where(static one => one.IsInput).Zip(next.Parameters.Where(static one => one.IsInput));
+        if (inputs.Any(static pair => pair.First.DefaultText is { } text && text != pair.Second.DefaultText)
+            && uses.Any(one => one.Use.Part == former.Id && ObjectUses.UsesInTrees(one.User).Contains(one.Use)))
         {
-            throw SqlException.Unsupported("another name or schema for a function that a view, trigger, index or aggregate calls");
+            throw SqlException.Unsupported("another default for a parameter of a function that a check, default or generated column calls");
+        }
+    }
+
+    private void Move(SqlRoutine routine, string schema, RoutineSyntax next)
+    {
+        if (RoutineLookup.FindTwin(schema, next, _names) is not null)
+        {
+            throw Exists(next);
+        }
+
+        // The query of a view may use the name of a function as that of a column, and it has one name for all overloads.
+        var (name, comment) = (StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name), CommentOf(routine));
+        var views = catalog.Objects.UsesOf(RecordOf(name)!.Identity).Where(static one => one.User.Spec.Kind == RecordKind.View)
+            .Where(static one => one.Use.User != UserKind.Trigger).GroupBy(static one => one.User.Id, static one => one.Use.Part);
+        if (views.Any(ids => ids.Contains(routine.Id) && (next.Name != routine.Syntax.Name || ids.Any(id => id != routine.Id))))
+        {
+            throw SqlException.Unsupported("another name for a function that a view calls");
         }
 
         _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);
+        _moved = (name, routine.Id, Put(schema, next, id: null, comment));
     }
 
     private void Create(CreateRoutineStatement create)
@@ -147,7 +197,13 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         var former = RoutineLookup.FindTwin(schema, routine, _names);
         if (former is not null)
         {
-            RoutineRules.CheckReplacement(create.Replaces ? former.Syntax : throw Exists(routine), routine);
+            if (!create.Replaces)
+            {
+                throw Exists(routine);
+            }
+
+            RoutineRules.CheckReplacement(former.Syntax, routine);
+            RefuseOtherDefaults(former, routine);
         }
 
         if (routine.Aggregate is null && catalog.Connection?.Settings.GetValueOrDefault("check_function_bodies") != "off")
@@ -156,7 +212,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
             plan.Notices.AddRange(notices.Union(new CodeWarnings(catalog, context).OfRoutine(schema, tested), StringComparer.Ordinal));
         }
 
-        Put(schema, routine, former?.Id, CommentOf(former));
+        Put(schema, WithBoundDefaults(routine), former?.Id, CommentOf(former));
     }
 
     private void Drop(DropRoutineStatement drop)
@@ -186,8 +242,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         RoutineRules.CheckOptions(next);
         if (alter.NewName is not null || schema != routine.Schema)
         {
-            Remove(RoutineLookup.FindTwin(schema, next, _names) is null ? routine : throw Exists(next));
-            Put(schema, next, id: null, comment);
+            Move(routine, schema, next);
         }
         else if (next != routine.Syntax)
         {

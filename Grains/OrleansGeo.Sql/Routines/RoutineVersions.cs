@@ -30,7 +30,8 @@ internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCal
     private IEnumerable<RoutineFences> Unconfirmed =>
         from call in run.Prepared.Bound is ReadBound.StrongRead && !PlantedBug.Is(BugTrustsCatalog) ? query.Routines : []
         let fences = run.Prepared.Plan.Fences!.GetValueOrDefault(call.Routine)
-        where fences is not null && !calls.Stack.ConfirmedRoutines.Contains(VersionOf(fences.Record))
+        where fences is not null && !call.IsOfDefinition
+            && !calls.Stack.ConfirmedRoutines.Contains(VersionOf(fences.Record))
             && calls.Block?.Draft?.Has(fences.Record.Id) != true
         select fences;
 

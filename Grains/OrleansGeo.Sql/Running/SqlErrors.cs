@@ -152,7 +152,7 @@ internal static class SqlErrors
         var parts = index is null ? null : layout.IndexOf(index.Name)?.Expressions.Parts;
         var values = columns.Select((element, i) => parts?[i] is { } part ? Show(part.Bound.Type, part.Evaluate(row, new(row.Length)))
             : ShowColumn(layout.PositionOf(IndexSpec.ColumnOf(element))));
-        var names = columns.Select(one => IndexTexts.OfComputed(one, table.Spec, isPretty: true) ?? one);
+        var names = columns.Select(one => IndexTexts.OfComputed(one, table.Spec) ?? one);
         var key = $"({string.Join(", ", names)})=({string.Join(", ", values)})";
         var duplicate = With(
             Make(SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{constraint}\": {key}"), SqlFacts.Detail,

@@ -20,7 +20,7 @@ internal sealed class CatalogDependencies
 
     public const long Schemas = 2615;
 
-    private const long Defaults = 2604;
+    public const long Defaults = 2604;
 
     public CatalogDependencies(DatabaseObjects objects)
     {

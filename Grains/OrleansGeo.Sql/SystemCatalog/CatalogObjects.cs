@@ -91,7 +91,8 @@ internal sealed record CatalogConstraint(long Oid, string Name, ConstraintKind K
 
     public string? Comment => Check?.Comment ?? Index?.Spec.ConstraintComment ?? Reference?.Key.Comment;
 
-    public IEnumerable<CatalogColumn> Columns => Check is not null ? Table.Bind(Check).Columns.Select(Table.ColumnOf)
+    public IEnumerable<CatalogColumn> Columns => Check is not null
+        ? TableExpression.Of(Check).InputsIn(Table.Spec).Select(Table.ColumnOf)
         : Index?.Keys ?? Reference!.Key.Link!.ColumnIds.Select(Table.ColumnWithId);
 }
 
@@ -132,9 +133,9 @@ internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
         var names = new List<string>();
         foreach (var element in Elements)
         {
-            var part = IndexExpressions.BindPart(element, table.Spec);
-            names.Add(DefinitionNames.Numbered(number => (part?.Name ?? IndexSpec.ColumnOf(element)) + number, names.Contains));
-            yield return new(this, names.Count, names[^1], part?.Bound.Type ?? table.ColumnOf(IndexSpec.ColumnOf(element)).Type);
+            var (part, name) = (IndexExpressions.BindPart(element, spec, table.Spec), IndexElements.NameOf(element, table.Spec));
+            names.Add(DefinitionNames.Numbered(number => name + number, names.Contains));
+            yield return new(this, names.Count, names[^1], part?.Type ?? table.ColumnOf(IndexSpec.ColumnOf(element)).Type);
         }
     }
 }

@@ -93,10 +93,22 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
             ? NameOfType(TypeNames.DeclaredOid(type))
             : null);
 
+    /// <summary>Returns a printer that leaves out the schemas on the search path.</summary>
+    public DefinitionPrinter PrinterOf(Func<int, string> nameOfColumn, bool isPretty) =>
+        new(nameOfColumn, isPretty ? PrintStyle.Pretty : PrintStyle.Full)
+        {
+            NameOfType = type => NameOfType(TypeNames.DeclaredOid(type)) ?? type.QualifiedName,
+            NameOfObject = link => NameOf(link) ?? DefinitionPrinter.QualifiedNameOf(link.Name),
+        };
+
+    /// <summary>Does the same for the columns of a table.</summary>
+    public DefinitionPrinter PrinterOf(TableSpec table, bool isPretty) =>
+        PrinterOf(position => Identifiers.Quote(table.Columns[position].Name), isPretty);
+
     public string? DescribeIndex(long oid, long column, bool isPretty) =>
         Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null
         : column == 0 ? DefinitionTexts.Of(index, isPretty, this)
-        : column > 0 && column <= index.Elements.Length ? IndexTexts.OfElement(index.Elements[(int)column - 1], index.Table.Spec, isPretty)
+        : column > 0 && column <= index.Elements.Length ? IndexTexts.OfElement(index.Elements[(int)column - 1], index, isPretty, this)
         : "";
 
     public IndexColumnOrder? OrderOf(long oid, long column)
@@ -151,4 +163,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private CatalogRelation? Find(string? schema, string name) => Path.ForRelation(schema, name)
         .SelectMany(one => Objects.RelationsByName[name].Where(relation => relation.Schema == one)).FirstOrDefault();
+
+    private string? NameOf(ObjectLink link) => link is { Kind: LinkKind.Sequence, Part: 0 } ? NameOfRelation(ObjectOids.Of(link.Record))
+        : link.Kind == LinkKind.Sequence ? NameOfRelation(Objects.SerialOf(link.Record, link.Part)?.Oid ?? 0)
+        : Path.Listed.Contains(QualifiedNames.SchemaOf(link.Name)) ? Identifiers.Quote(QualifiedNames.LocalOf(link.Name))
+        : null;
 }

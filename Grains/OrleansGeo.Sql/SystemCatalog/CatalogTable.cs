@@ -72,15 +72,8 @@ internal sealed class CatalogTable : CatalogRelation
 
     public CatalogColumn ColumnWithId(int id) => Columns[Info.ColumnIds.IndexOf(id)];
 
-    /// <summary>Binds a check. The id of each column is its position in <see cref="CatalogRelation.Columns"/>.</summary>
-    public StoredExpression Bind(CheckSpec check) => StoredExpression.OfCheck(check.Expression, Spec.Name, DescribeColumns());
-
-    /// <inheritdoc cref="StoredLiterals.Export"/>
-    public string Export(CheckSpec check) => StoredLiterals.Export(
-        check.Expression, (syntax, context) => SchemaExpressions.BindCheck(syntax, Spec.Name, DescribeColumns(), context));
-
-    private ImmutableArray<SqlColumn> DescribeColumns() =>
-        [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type.WithoutDomain, !column.IsRequired))];
+    /// <summary>Returns the sequence of the serial or identity column with an id, or null.</summary>
+    public CatalogSequence? SequenceOf(int id) => Sequences.FirstOrDefault(one => one.Owner!.Name == ColumnWithId(id).Name);
 
     // pg_dump accepts no gaps in the numbers, and must see the values of hidden columns. PostgreSQL gives no region to a new row.
     protected override IEnumerable<CatalogColumn> ListColumns()

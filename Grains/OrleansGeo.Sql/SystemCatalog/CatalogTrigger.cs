@@ -49,15 +49,18 @@ internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableInfo
             return null;
         }
 
-        var written = StoredTriggers.TextOf(stored, Info);
+        var (written, columns) = (StoredTriggers.TextOf(stored, Info), Info.Spec.Columns);
         if (catalog.IsForDump)
         {
-            var table = StoredTriggers.Describe(Info);
-            return StoredLiterals.Export(written, (syntax, context) => TriggerCondition.Bind(syntax, table, context));
+            var (table, context) = (StoredTriggers.Describe(Info), new EvaluationContext());
+            return TypedLiterals.FixTimes(written, context, () => TriggerCondition.Bind(SchemaExpressions.Parse(written), table, context));
         }
 
-        var texts = new ExpressionTexts([.. Info.Spec.Columns.Select(static one => one.Name)], isPretty) { IsOfTrigger = true };
-        return catalog.WithTypesOnPath(texts.TryPrint(StoredTriggers.Bind(stored, Info)) ?? written);
+        // The condition has all columns twice: those of OLD, and those of NEW. The printer would list the columns of a whole row.
+        var bound = StoredTriggers.Bind(stored, Info);
+        string NameOf(int id) => $"{(id < columns.Length ? "old" : "new")}.{Identifiers.Quote(columns[id % columns.Length].Name)}";
+        return bound.Contains(static node => node.Type.HasRecords) ? catalog.WithTypesOnPath(written)
+            : catalog.PrinterOf(NameOf, isPretty).Print(bound);
     }
 
     public string DescribeCall(CatalogSnapshot catalog)

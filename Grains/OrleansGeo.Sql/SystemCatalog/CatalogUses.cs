@@ -7,21 +7,39 @@ internal sealed class CatalogUses(DatabaseObjects objects)
         from user in objects.Records
         from use in ObjectUses.Of(user).Distinct()
         from dependent in use.User == UserKind.Index ? IndexesWith(user, use) : [AddressOfUser(user, use)]
-        let referenced = objects.Graph.FindRecord(use.Record) is { } needed ? AddressOf(needed, use.Part) : null
+        let referenced = objects.Graph.FindRecord(use.Record) is { } needed ? AddressOfNeeded(needed, use) : null
         where dependent is not null && referenced is not null
         select new CatalogDependency(dependent.Value, referenced.Value, 'n');
 
     private IEnumerable<CatalogAddress?> IndexesWith(TableInfo user, ObjectUse use) =>
-        from index in ((CatalogTable)objects.RelationsByOid[ObjectOids.Of(user.Identity)]).Indexes
-        where index.Spec.Functions.Contains(use)
+        from index in TableOf(user).Indexes
+        where ObjectUses.IndexesWith(user, use).Contains(index.Spec)
         select (CatalogAddress?)new CatalogAddress(CatalogDependencies.Classes, index.Oid);
+
+    private CatalogAddress? AddressOfNeeded(TableInfo needed, ObjectUse use) =>
+        ObjectUses.IsOfSerial(use, needed) && objects.SerialOf(use.Record, use.Part) is { } serial
+            ? new CatalogAddress(CatalogDependencies.Classes, serial.Oid)
+            : AddressOf(needed, use.Part);
 
     private CatalogAddress? AddressOfUser(TableInfo user, ObjectUse use) => use.User switch
     {
         UserKind.Trigger => objects.TriggersByTable[ObjectOids.Of(user.Identity)].First(one => one.Spec.Id == use.UserId).Address,
+        UserKind.Check => AddressOfCheck(user, ObjectUses.CheckOf(user, use.UserId).Name),
+        UserKind.Default => AddressOfDefault(user, use.UserId),
         _ when user.Spec.Kind == RecordKind.View => CatalogView.RuleOf(ObjectOids.Of(user.Identity)),
         _ => AddressOf(user, use.UserId),
     };
+
+    // Null for a check that is still being added.
+    private CatalogAddress? AddressOfCheck(TableInfo user, string name) =>
+        TableOf(user).Constraints.FirstOrDefault(one => one.Name == name) is { } check
+            ? new(CatalogDependencies.Constraints, check.Oid)
+            : null;
+
+    private CatalogAddress AddressOfDefault(TableInfo user, int column) =>
+        new(CatalogDependencies.Defaults, objects.Defaults.First(one => one.Column == TableOf(user).ColumnWithId(column)).Oid);
+
+    private CatalogTable TableOf(TableInfo record) => (CatalogTable)objects.RelationsByOid[ObjectOids.Of(record.Identity)];
 
     // Null for an object that no system table lists.
     private CatalogAddress? AddressOf(TableInfo record, int part) => record.Spec.Kind switch

@@ -158,6 +158,10 @@ internal sealed class DatabaseObjects
     /// <summary>Returns the objects for the binder.</summary>
     public StoreCatalog ForQueries(SearchPath path) => new(_definitions, _database, HlcTimestamp.Max, _spec?.PrimaryRegion ?? "", path);
 
+    /// <summary>Returns the sequence of a serial or identity column, by the ids of its table and its column; or null.</summary>
+    public CatalogSequence? SerialOf(long table, int column) =>
+        (RelationsByOid.GetValueOrDefault(ObjectOids.Of(table)) as CatalogTable)?.SequenceOf(column);
+
     private IEnumerable<CatalogComment> ListComments() =>
     [
         .. SchemaComments().Select(one => new CatalogComment(SchemaOids[one.Key], "pg_namespace", one.Value)),

@@ -15,9 +15,7 @@ internal static class DefinitionTexts
     {
         { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, catalog.NameOf(parent)),
         { Index: { } index } => KeywordsOf(constraint.Kind) + IndexTexts.OfConstraint(index, catalog),
-        { Check: { } check } when catalog.IsForDump =>
-            $"CHECK ({DumpCatalog.Qualified(constraint.Table.Export(check), catalog.Objects.ExtensionSchema)})",
-        _ => $"{KeywordsOf(constraint.Kind)} ({catalog.WithTypesOnPath(OfCondition(constraint, isPretty))})",
+        _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty, catalog)})",
     };
 
     public static string KeywordsOf(ConstraintKind kind) => kind switch
@@ -36,24 +34,42 @@ internal static class DefinitionTexts
         _ => "NO ACTION",
     };
 
-    public static string OfCondition(CatalogConstraint check, bool isPretty) =>
-        new ExpressionTexts([.. check.Table.Columns.Select(static column => column.Name)], isPretty)
+    public static string OfCondition(CatalogConstraint constraint, bool isPretty, CatalogSnapshot catalog)
+    {
+        var (check, table) = (TableExpression.Of(constraint.Check!), constraint.Table.Spec);
+        var printer = constraint.Domain is null ? catalog.PrinterOf(table, isPretty) : catalog.PrinterOf(static _ => "VALUE", isPretty);
+        return Of(check, check.Bind(table), printer, catalog);
+    }
+
+    /// <summary>
+    /// Returns the text of an expression. A dump has it as it was written, unless that depends on the settings of its reader or may have an
+    /// earlier name of a sequence.
+    /// </summary>
+    public static string Of(TableExpression expression, Expression bound, DefinitionPrinter printer, CatalogSnapshot catalog)
+    {
+        if (!catalog.IsForDump)
         {
-            IsOfDomain = check.Domain is not null,
-        }.TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
+            return printer.Print(bound);
+        }
+
+        var isWritten = expression is { Text.Length: > 0, Tree: null or { Links.IsEmpty: true } } && !bound.HasTimeConstant();
+        return DumpCatalog.Qualified(isWritten ? expression.Text : printer.Print(bound), catalog.Objects.ExtensionSchema);
+    }
 
     /// <summary>Returns the default of a column, or the expression that computes it; null if it has neither.</summary>
     public static string? OfDefault(CatalogColumn column, CatalogSnapshot catalog) => column switch
     {
         { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
-        { Spec: { GeneratedAs: not null } spec, Relation: CatalogTable table } => OfGenerated(spec, table.Spec, catalog),
+        { Spec: { GeneratedAs: not null } spec, Relation: CatalogTable table } when TableExpression.Of(spec) is { } value =>
+            Of(value, value.Bind(table.Spec), catalog.PrinterOf(table.Spec, isPretty: false), catalog),
         { Spec.Sequence.Kind: SequenceKind.Serial, Relation: CatalogTable table } =>
             OfNextValue(catalog.NameOf(table.Sequences.First(one => one.Owner!.Name == column.Name))),
         { Spec: { UsedSequence: not null } spec, Relation: CatalogTable } =>
             catalog.NameOfSequenceIn(spec) is { } name ? OfNextValue(name) : spec.DefaultFunction,
-        { Spec.DefaultFunction: { } text } => OfDefault(text, column.Type.WithoutDomain, catalog),
+        { Spec: { } spec and ({ DefaultFunction: not null } or { Tree: not null }) } =>
+            OfDefault(new(PlaceKind.Default, spec.DefaultFunction ?? "", spec.Tree), RowDefaults.TreeOf(spec)!, catalog),
         { Spec: { Default: { IsNull: false } value } spec } =>
-            catalog.WithTypesOnPath(OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type.WithoutDomain)),
+            PrinterOfValues(catalog).Print(AsWritten(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type.WithoutDomain)),
         _ => null,
     };
 
@@ -61,55 +77,28 @@ internal static class DefinitionTexts
     public static string? OfDefault(DomainType? domain, CatalogSnapshot catalog) =>
         domain?.Rules.Default is { } text ? OfDefault(text, domain.Type.WithoutDomain, catalog) : null;
 
-    /// <summary>Does the same for an expression that gives a value of a type.</summary>
-    public static string OfDefault(string text, SqlType type, CatalogSnapshot catalog) => catalog.IsForDump
-        ? TablePrinter.DefaultOf(DumpCatalog.Qualified(Export(text, type), catalog.Objects.ExtensionSchema))
-        : catalog.WithTypesOnPath(OfComputedDefault(text, type));
+    /// <summary>Does the same for the text of an expression that gives a value of a type.</summary>
+    public static string OfDefault(string text, SqlType type, CatalogSnapshot catalog) =>
+        OfDefault(new(PlaceKind.Default, text, Tree: null), TextExpression.Read(text, ExpressionPlace.OfDefault(type)).Bound, catalog);
+
+    /// <summary>Returns the printer of expressions without columns.</summary>
+    public static DefinitionPrinter PrinterOfValues(CatalogSnapshot catalog) => catalog.PrinterOf(static _ => "", isPretty: true);
 
     private static string QualifiedNameOf(CatalogTable table) =>
         table.IsTemporary ? $"{TemporaryNames.Alias}.{Identifiers.Quote(table.Name)}" : table.QualifiedName;
 
-    private static string Export(string function, SqlType type) =>
-        StoredLiterals.Export(function, (syntax, context) => SchemaExpressions.BindDefault(syntax, type, context));
+    private static string OfDefault(TableExpression value, Expression bound, CatalogSnapshot catalog) =>
+        Of(value, bound, PrinterOfValues(catalog), catalog) is var text && catalog.IsForDump ? TablePrinter.DefaultOf(text) : text;
 
     // The stored value has the modifiers of its column. Most likely it was written without the padding, and as a plain number.
-    private static string OfFixedDefault(SqlValue value, SqlType type) => ExpressionTexts.Print(type.Kind switch
+    private static Constant AsWritten(SqlValue value, SqlType type) => type.Kind switch
     {
         TypeKind.Char => new(SqlValue.Text(value.AsText.TrimEnd(' ')), SqlType.Char),
         TypeKind.Real or TypeKind.Double when !double.IsFinite(value.AsDouble) || value == SqlValue.Double(-0.0) => new(value, type),
         TypeKind.Numeric when type.HasModifiers => Constant.Number(value.AsNumeric.WithoutTrailingZeros().ToString()),
         >= TypeKind.SmallInt and <= TypeKind.Numeric => Constant.Number(type.Format(value)),
         _ => new Constant(value, type.WithoutModifiers),
-    });
-
-    // Binding turns CURRENT_DATE and its like into now(), and adds a cast to the type of the column.
-    private static string OfComputedDefault(string text, SqlType type)
-    {
-        var syntax = SchemaExpressions.Parse(text);
-        if (Lexer.Split(text).Exists(CallParser.IsValueKeyword))
-        {
-            return syntax is KeywordCallSyntax { Arguments.IsEmpty: true } keyword ? keyword.Keyword.ToUpperInvariant() : text;
-        }
-
-        var bound = SchemaExpressions.BindDefault(syntax, type, new());
-        bound = bound is Cast cast && syntax is not CastSyntax ? cast.Operand : bound;
-        return new ExpressionTexts([], isPretty: true).TryPrint(bound) ?? text;
-    }
-
-    private static string OfGenerated(ColumnSpec column, TableSpec table, CatalogSnapshot catalog)
-    {
-        var text = column.GeneratedAs!;
-        if (catalog.IsForDump)
-        {
-            var exported = StoredLiterals.Export(text, (syntax, context) => GeneratedColumns.Bind(syntax, column, table, context));
-            return DumpCatalog.Qualified(exported, catalog.Objects.ExtensionSchema);
-        }
-
-        var bound = GeneratedColumns.Bind(column, table).Bound;
-        bound = bound is Cast cast && SchemaExpressions.Parse(text) is not CastSyntax ? cast.Operand : bound;
-        return catalog.WithTypesOnPath(
-            new ExpressionTexts([.. table.Columns.Select(static one => one.Name)], isPretty: false).TryPrint(bound) ?? text);
-    }
+    };
 
     private static string OfNextValue(string sequence) => $"nextval({Identifiers.QuoteText(sequence)}::regclass)";
 }

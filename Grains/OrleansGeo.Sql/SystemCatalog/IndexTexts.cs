@@ -10,48 +10,51 @@ internal static class IndexTexts
     /// <summary>Returns the text after USING btree.</summary>
     public static string OfIndex(CatalogIndex index, bool isPretty, CatalogSnapshot catalog) =>
         ListsOf(index, isPretty, catalog) + (index.Spec.NullsNotDistinct ? NullsNotDistinct : "")
-        + (index.Spec.Predicate is not { } predicate ? ""
-            : $" WHERE {(catalog.IsForDump ? Export(predicate, isPredicate: true, index, catalog) : OfPredicate(index, isPretty))}");
+        + (index.Spec.Predicate is null ? ""
+            : $" WHERE {(catalog.IsForDump ? Export(index.Spec.Predicate, index, catalog) : OfPredicate(index, isPretty, catalog))}");
 
     /// <summary>Returns the text after the keywords of a primary key or unique constraint, with the space before it.</summary>
     public static string OfConstraint(CatalogIndex index, CatalogSnapshot catalog) =>
         $"{(index.Spec.NullsNotDistinct ? NullsNotDistinct : "")} {ListsOf(index, isPretty: false, catalog)}";
 
     /// <summary>Returns an element of <see cref="IndexSpec.Columns"/> as a statement writes it.</summary>
-    public static string OfElement(string element, TableSpec table, bool isPretty) =>
-        OfComputed(element, table, isPretty) ?? Identifiers.Quote(IndexSpec.ColumnOf(element));
+    public static string OfElement(string element, CatalogIndex index, bool isPretty, CatalogSnapshot catalog) =>
+        OfComputed(element, index.Spec, index.Table.Spec, catalog.PrinterOf(index.Table.Spec, isPretty))
+        ?? Identifiers.Quote(IndexSpec.ColumnOf(element));
 
-    /// <summary>Does the same, but returns null for a column. Only a call of a function needs no parentheses.</summary>
-    public static string? OfComputed(string element, TableSpec table, bool isPretty) =>
-        IndexExpressions.BindPart(element, table)?.Bound is not { } bound ? null
-        : TryPrint(bound, table, isPretty) is not { } text ? element
-        : bound is Call { Function.IsOperator: false } or Coalesce ? text
-        : $"({text})";
+    /// <summary>Does the same for a message, but returns null for a column.</summary>
+    public static string? OfComputed(string element, TableSpec table) =>
+        table.Indexes.FirstOrDefault(index => index.Columns.Contains(element)) is not { } owner ? null
+        : OfComputed(element, owner, table, new(position => Identifiers.Quote(table.Columns[position].Name), PrintStyle.Pretty));
 
     /// <summary>Returns the parts of an index that are not columns; null if there are none.</summary>
-    public static string? OfExpressions(CatalogIndex index)
+    public static string? OfExpressions(CatalogIndex index, CatalogSnapshot catalog)
     {
-        var texts = index.Spec.Columns.Select(element => IndexExpressions.BindPart(element, index.Table.Spec) is { } part
-            ? TryPrint(part.Bound, index.Table.Spec, isPretty: false) ?? element
-            : null);
-        return texts.OfType<string>().ToList() is [_, ..] all ? string.Join(", ", all) : null;
+        var parts = index.Spec.Columns.Select(element => IndexExpressions.BindPart(element, index.Spec, index.Table.Spec));
+        var texts = parts.OfType<Expression>().Select(catalog.PrinterOf(index.Table.Spec, isPretty: false).Print).ToList();
+        return texts.Count == 0 ? null : string.Join(", ", texts);
     }
 
     /// <summary>Returns the predicate of an index; null if it has none.</summary>
-    public static string? OfPredicate(CatalogIndex index, bool isPretty) =>
-        IndexExpressions.BindPredicate(index.Spec, index.Table.Spec) is not { } predicate ? null
-        : TryPrint(predicate.Bound, index.Table.Spec, isPretty) ?? (isPretty ? index.Spec.Predicate : $"({index.Spec.Predicate})");
+    public static string? OfPredicate(CatalogIndex index, bool isPretty, CatalogSnapshot catalog) =>
+        IndexExpressions.BindPredicate(index.Spec, index.Table.Spec) is { } predicate
+            ? catalog.PrinterOf(index.Table.Spec, isPretty).Print(predicate)
+            : null;
 
-    private static string? TryPrint(Expression bound, TableSpec table, bool isPretty) =>
-        new ExpressionTexts([.. table.Columns.Select(static column => column.Name)], isPretty).TryPrint(bound);
+    // Only a call of a function needs no parentheses.
+    private static string? OfComputed(string element, IndexSpec index, TableSpec table, DefinitionPrinter printer) =>
+        IndexExpressions.BindPart(element, index, table) switch
+        {
+            null => null,
+            Call { Function.Name: "subscript" or "slice" or "field" or "timezone" } other => $"({printer.Print(other)})",
+            (Call { Function.IsOperator: false } or Coalesce) and var call => printer.Print(call),
+            var other => $"({printer.Print(other)})",
+        };
 
-    // A dump has the written text, because only that is sure to have the same meaning again.
-    private static string Export(string text, bool isPredicate, CatalogIndex index, CatalogSnapshot catalog)
+    private static string Export(string text, CatalogIndex index, CatalogSnapshot catalog)
     {
-        var table = index.Table.Spec;
-        var exported = StoredLiterals.Export(text, (syntax, context) => SchemaExpressions.BindIndexed(
-            syntax, isPredicate, table.Name, RowExpression.ColumnsOf(table), new(catalog: null, [], context)));
-        return $"({catalog.InWritten(DumpCatalog.Qualified(exported, catalog.Objects.ExtensionSchema))})";
+        var (table, expression) = (index.Table.Spec, TableExpression.Of(index.Spec).Find(one => one.Text == text)!);
+        return $"({catalog.InWritten(DefinitionTexts.Of(expression, expression.Bind(table), catalog.PrinterOf(table, true), catalog))})";
     }
 
     private static string ListsOf(CatalogIndex index, bool isPretty, CatalogSnapshot catalog)
@@ -61,8 +64,8 @@ internal static class IndexTexts
         return ListOf(keys) + (stored.IsEmpty ? "" : $" INCLUDE {ListOf(stored.Select(TextOf))}");
 
         string TextOf(string element) => catalog.IsForDump && IndexSpec.IsExpression(element)
-            ? Export(IndexExpressions.TextOf(element)!, isPredicate: false, index, catalog)
-            : catalog.InGenerated(OfElement(element, index.Table.Spec, isPretty));
+            ? Export(IndexExpressions.TextOf(element)!, index, catalog)
+            : catalog.InGenerated(OfElement(element, index, isPretty, catalog));
 
         static string ListOf(IEnumerable<string> all) => $"({string.Join(", ", all)})";
     }

@@ -133,7 +133,7 @@ internal static class InformationSchema
             constraint_catalog constraint_schema constraint_name:name check_clause:varchar
             """)
             .WithConstraint(static one => (one.Table.Schema, one.Name))
-            .With("check_clause", static one => $"({DefinitionTexts.OfCondition(one, isPretty: false)})")
+            .WithCatalog("check_clause", static (one, catalog) => $"({DefinitionTexts.OfCondition(one, isPretty: false, catalog)})")
             .WithNameKey("constraint_name", static (objects, name) => objects.ConstraintsByName[name]
                 .Where(static one => one.Check is not null).Concat(objects.DomainChecks.Where(one => one.Name == name)))
             .Of(static catalog => catalog.Objects.AllConstraints.Where(static one => one.Check is not null));

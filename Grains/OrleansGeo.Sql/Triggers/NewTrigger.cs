@@ -67,22 +67,37 @@ internal sealed class NewTrigger
     private string Store(WrittenExpression written)
     {
         var (offset, context) = (written.Syntax.Offset, _draft.Context);
-        StoredExpression.RefuseSubqueries(written.Text, "trigger WHEN condition", offset);
-        written = StoredTypeNames.Qualify(written, _draft);
-        var bound = Bind(written.Syntax, context);
+        SchemaExpressions.RefuseSubqueries(written.Text, "trigger WHEN condition", offset);
+        var text = TypeMentions.Replace(written.Text, (schema, name) => QualifiedNameOf(schema, name, offset));
+        var bound = Bind(text == written.Text ? written.Syntax : SchemaExpressions.Parse(text), context);
         if (bound.Contains(static node => node is WaitingCall))
         {
             throw SqlException.Unsupported("this function in the condition of a trigger", offset);
         }
 
-        StoredExpression.RefuseRelativeTimes(written.Text, bound, other => Bind(written.Syntax, other));
         if (bound.FindColumns().Select(column => MistakeOf(column.Column)).FirstOrDefault(static one => one is not null) is { } mistake)
         {
             throw Invalid($"the condition of {mistake}", offset);
         }
 
-        var text = context.Times.Changed == TimeUse.None ? written.Text : StoredLiterals.Fix(written, bound, context, Bind);
-        return TriggerCondition.ReplaceColumns(text, name => $"${Use(new(name.Text, IsQuoted: true, offset))}");
+        var stored = TypedLiterals.FixTimes(text, context, () => Bind(SchemaExpressions.Parse(text), context));
+        return TriggerCondition.ReplaceColumns(stored, name => $"${Use(new(name.Text, IsQuoted: true, offset))}");
+    }
+
+    // The text is bound again without a search path, so it can name only the enums of its columns, with their schemas.
+    private string? QualifiedNameOf(string? schema, string name, int offset)
+    {
+        if ((schema is null && TypeNames.IsBuiltIn(name)) || TypeResolution.In(_draft.Catalog)(schema, name) is not { } type)
+        {
+            return null;
+        }
+
+        if (!_table.Spec.Columns.Any(column => type.Definition!.Equals(RowLayout.TypeOf(column).Sql.Definition)))
+        {
+            throw SqlException.Unsupported($"in a trigger, a cast to {type}, which is not the enum of one of its columns,", offset);
+        }
+
+        return type.QualifiedName;
     }
 
     // Returns null if the condition may read a column.

@@ -30,6 +30,11 @@ internal static class ReachedTriggers
         var (functions, precedeRows, followActions) = (new List<SqlRoutine>(), true, false);
         foreach (var change in changes)
         {
+            // The plan has the checks of its own tables.
+            var called = change.IsOfAction && change.Kind == TriggerEvent.Update
+                ? DefinitionCalls.FunctionsOf(change.Table, catalog) : [];
+            functions.AddRange(called);
+            followActions |= called.Any();
             foreach (var trigger in change.Table.Spec.Triggers.Where(one => one.IsFiredBy(change.Kind)))
             {
                 functions.Add(StoredTriggers.FunctionOf(change.Table, trigger, ObjectGraph.Of(catalog.View, change.Table.Database)));

@@ -27,10 +27,11 @@ internal sealed class WriteTriggers : ITriggerRun
         (_sql, _request, _state, _statement) = (run.Sql, run.Request, transaction.State, (run, transaction, queue));
 
     /// <summary>Begins those of a request. Its commit then carries the versions of all tables that they use.</summary>
-    public WriteTriggers(SqlServices sql, RequestState scope, OpenTransaction state)
+    public WriteTriggers(SqlServices sql, RequestState scope, OpenTransaction state, SqlConnection? connection = null)
     {
         (_sql, _state) = (sql, state);
-        _request = new(scope, new(state.Database, s_text, ReadBound.Strong), s_empty, RequestName.None);
+        var text = s_text with { Connection = connection };
+        _request = new(scope, new(state.Database, text, ReadBound.Strong), s_empty, RequestName.None);
         scope.Schema.Tables?.All.ToList().ForEach(state.Tables.Add);
         scope.Schema.UseTablesOf(state);
     }
@@ -106,6 +107,9 @@ internal sealed class WriteTriggers : ITriggerRun
 
     public Task<GeoError?> FinishAsync() => RunAsync(change: null, static (queue, call) => queue.FireAfterAsync(call));
 
+    public Task<GeoError?> EvaluateAsync(int rows, Func<TreeEvaluation, ValueTask> work) =>
+        RunAtSiteAsync(change: null, (run, site) => work(new DefinitionCalls(run, _statement!.Value.Transaction, site, rows).Evaluation));
+
     private static bool Has(TableEvent change, bool isBefore, bool isForRows) =>
         StoredTriggers.FiredBy(change).Any(one => one.IsBefore == isBefore && one.IsForRows == isForRows);
 
@@ -118,8 +122,11 @@ internal sealed class WriteTriggers : ITriggerRun
         return default;
     });
 
+    private Task<GeoError?> RunAsync(TableEvent? change, Func<TriggerQueue, TriggerCaller, ValueTask> work) =>
+        RunAtSiteAsync(change, (_, site) => work(_statement!.Value.Queue, function => CodeHost.CallAsync(site, function, [])));
+
     // The thread of a statement waits for its foreign keys, so their triggers need another. AFTER triggers run within no change.
-    private async Task<GeoError?> RunAsync(TableEvent? change, Func<TriggerQueue, TriggerCaller, ValueTask> work)
+    private async Task<GeoError?> RunAtSiteAsync(TableEvent? change, Func<PartRun, QueryCalls, ValueTask> work)
     {
         using var memory = _sql.Memory.Open(_request.Scope);
         try
@@ -136,7 +143,7 @@ internal sealed class WriteTriggers : ITriggerRun
             queue.Context.IsInAction = change is { IsOfAction: true };
             return calls.Obstacle() ?? await calls.Thread.RunAsync<QueryCalls, GeoError?>(calls, async site =>
             {
-                await work(queue, function => CodeHost.CallAsync(site, function, []));
+                await work(run, site);
                 return null;
             });
         }

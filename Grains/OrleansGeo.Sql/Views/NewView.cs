@@ -61,8 +61,7 @@ internal sealed class NewView
     {
         try
         {
-            var written = StoredLiterals.FixQuery(create.Query, _context, (text, context) =>
-                ViewBinder.BindAlone(new(text), _tables, context).Plan.Descendants().SelectMany(static node => node.Expressions()));
+            var written = TypedLiterals.FixTimes(create.Query, _context, () => ViewBinder.BindAlone(new(create.Query), _tables, _context));
             RefuseLooseNames(written);
             var recorder = new ViewRecorder(written);
             var results = ViewBinder.BindAlone(new(written), _tables, _context, recorder).Columns;

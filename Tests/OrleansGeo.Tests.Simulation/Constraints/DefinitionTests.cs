@@ -51,7 +51,7 @@ public sealed class DefinitionTests
         Ok(_story.Alter(table, new TableAlteration.Rename("_moved")));
         table = table with { Table = "_moved" };
         Assert.Equal(
-            ["\"order\" > 0 AND k <> 'n'", "\"Note~\" <> k"], _story.SpecOf(table).Checks.Select(static check => check.Expression));
+            ["\"order\" > 0 AND k <> 'n'::text", "\"Note~\" <> k"], _story.SpecOf(table).Checks.Select(static check => check.Expression));
         Assert.Equal("23514 a", Describe(_story.Send(table, Write(WriteKind.Put, "k", ("n", 0))).Error));
 
         Ok(_story.Alter(table, new TableAlteration.DropColumn("Note~")));

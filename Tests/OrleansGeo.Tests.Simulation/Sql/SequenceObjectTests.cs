@@ -35,7 +35,8 @@ public sealed class SequenceObjectTests
     public void A_name_of_two_sequences_moves_neither()
     {
         Ok(Host.Define("CREATE SEQUENCE t_id_seq; CREATE TABLE t (id int NOT NULL, n int DEFAULT nextval('t_id_seq'))"));
-        Ok(Host.Define("ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY"));
+        var identity = new TableAlteration.SetSequence("id", new(SequenceKind.Always));
+        Ok(Host.Ask(1, store => store.AlterTableAsync(new(SqlHost.Database, "t"), identity, SqlHost.Patient, default)));
         Assert.Equal("1 1", Host.Query(7, "INSERT INTO t DEFAULT VALUES RETURNING id, n").Text());
 
         Host.Expect("""
@@ -164,25 +165,31 @@ public sealed class SequenceObjectTests
     [Long]
     [Fact]
     public void Forms_that_would_differ_from_PostgreSQL_are_refused() => Host.Expect($"""
-        ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id serial)
+        ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id int GENERATED ALWAYS AS IDENTITY)
         0A000 CREATE TEMPORARY SEQUENCE x
         0A000 CREATE SEQUENCE x OWNED BY t.id
         0A000 COMMENT ON SEQUENCE d_id_seq IS 'a'
         0A000 ALTER SEQUENCE d_id_seq INCREMENT 2
         0A000 ALTER SEQUENCE d_id_seq SET SCHEMA public
-        0A000 DROP SEQUENCE d_id_seq CASCADE
         0A000 ALTER TABLE s RENAME TO x
-        0A000 CREATE TABLE x (id int DEFAULT nextval('d_id_seq'))
-        0A000 CREATE TABLE x (id text DEFAULT nextval('s'))
-        0A000 CREATE TABLE x (id text DEFAULT 'n' || nextval('s'))
-        0A000 ALTER TABLE t ALTER id TYPE numeric
-        0A000 ALTER TABLE t ADD m int DEFAULT nextval('s')
-        0A000 ALTER TABLE t ADD m int DEFAULT nextval('s'), ALTER n TYPE text
-        0A000 TRUNCATE t RESTART IDENTITY
         0A000 SELECT last_value FROM pg_sequences
         0A000 SELECT nextval('s'), last_value FROM s
         0A000 SELECT nextval('s'); SELECT currval('s')
         """);
+
+    [Long]
+    [Fact]
+    public void A_sequence_numbers_existing_rows_and_columns_of_any_type()
+    {
+        Host.Expect("""
+            ok CREATE SEQUENCE s; CREATE TABLE t (id int PRIMARY KEY, n int, label text DEFAULT nextval('s')); INSERT INTO t VALUES (1)
+            ok ALTER TABLE t ADD m int DEFAULT nextval('s'), ALTER n TYPE text
+            ok ALTER TABLE t ALTER m TYPE numeric
+            ok INSERT INTO t (id, label) VALUES (2, 'x')
+            """);
+
+        Assert.Equal("1:2,x:3", Host.Query(1, "SELECT string_agg(label || ':' || m, ',' ORDER BY id) FROM t").Text());
+    }
 
     [Long]
     [Fact]

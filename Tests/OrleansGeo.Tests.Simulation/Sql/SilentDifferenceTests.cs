@@ -106,13 +106,13 @@ public sealed class SilentDifferenceTests
     public void A_literal_beside_json_is_a_string_except_in_an_expression_that_is_stored_already()
     {
         const string Merged = """body || '{"b": 2}'""";
-        var bound = StoredExpression.OfIndex($"({Merged}) ->> 'b'", isPredicate: false, "notes", [new("body", SqlType.Json, true)]).Bound;
+        var bound = TextExpression.Read($"({Merged}) ->> 'b'", new(PlaceKind.IndexPart, "notes", [new("body", SqlType.Json, true)])).Bound;
         Assert.Equal("2", ExpressionCompiler.Compile(bound, static column => column)([SqlValue.Text("{}")], new()).AsText);
 
         _host.Expect($$"""
             ok CREATE TABLE notes (body json); INSERT INTO notes VALUES ('{}')
-            0A000 CREATE INDEX ON notes ((({{Merged}})::text))
-            0A000 ALTER TABLE notes ADD CHECK (length(({{Merged}})::text) < 99)
+            ok CREATE INDEX ON notes ((({{Merged}})::text))
+            23514 ALTER TABLE notes ADD CHECK (({{Merged}})::text = '{"b": 2}')
             ok ALTER TABLE notes ADD CHECK (length({{Merged}}::text) < 99)
             """);
         Assert.Equal("""{}{"b": 2}""", _host.Query(1, $"SELECT {Merged} FROM notes").Text());
@@ -132,7 +132,8 @@ public sealed class SilentDifferenceTests
         ok CREATE TABLE prices (a numeric CHECK (a / 2 > 0), b numeric CHECK (CASE WHEN b > 0 THEN b / 2 > 0 END))
         ok ALTER TABLE prices ALTER a TYPE int
         ok INSERT INTO prices (a) VALUES (1)
-        0A000 ALTER TABLE prices ALTER b TYPE int
+        ok ALTER TABLE prices ALTER b TYPE int
+        ok INSERT INTO prices (b) VALUES (1)
         """);
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class TableDefinitionTests
                 id bigserial NOT NULL,
                 n smallint NOT NULL GENERATED ALWAYS AS IDENTITY (START WITH -1 INCREMENT BY -2 CACHE 5),
                 email character varying(60) NOT NULL,
-                price numeric(8,2) DEFAULT 1.26,
+                price numeric(8,2) DEFAULT 1::numeric + 0.255,
                 placed timestamp with time zone NOT NULL DEFAULT now(),
                 token uuid DEFAULT gen_random_uuid(),
                 tags text[] DEFAULT '{a,it''s}',
@@ -82,7 +82,7 @@ public sealed class TableDefinitionTests
             42803 CREATE TABLE e (a int CHECK (max(a) > 0))
             42710 CREATE TABLE e (a int CONSTRAINT c CHECK (a > 0), CONSTRAINT c UNIQUE (a))
             42P07 CREATE TABLE e (a int CONSTRAINT plain UNIQUE)
-            0A000 CREATE TABLE e (a date CHECK (a < current_date))
+            0A000 CREATE TABLE e (a bigint CHECK (a < lastval()))
             0A000 CREATE TABLE e (a interval UNIQUE)
             0A000 CREATE TABLE e (a timestamp, b timestamptz GENERATED ALWAYS AS (a) STORED)
             3F000 CREATE TABLE other.e (a int)
@@ -168,7 +168,7 @@ public sealed class TableDefinitionTests
                 since timestamp with time zone NOT NULL DEFAULT now(),
                 name text,
                 CONSTRAINT t_pkey PRIMARY KEY (id),
-                CONSTRAINT titled CHECK (title <> '')
+                CONSTRAINT titled CHECK (title <> ''::text)
             ) LOCALITY REGIONAL BY TABLE IN PRIMARY REGION
             """,
             _host.ShowCreate("u"));

@@ -48,7 +48,7 @@ public sealed class ImplicationTests
         Assert.True(proofs > 10_000, $"Only {proofs} implications were proved.");
     }
 
-    private static Expression Bind(string text) => StoredExpression.OfIndex(text, isPredicate: true, "t", s_columns).Bound;
+    private static Expression Bind(string text) => TextExpression.Read(text, new(PlaceKind.IndexPredicate, "t", s_columns)).Bound;
 
     private static bool Proves(Expression known, Expression wanted) =>
         new Implication([new ConstantFolding(TimeSettings.Default).Fold(known)]).Proves(wanted);

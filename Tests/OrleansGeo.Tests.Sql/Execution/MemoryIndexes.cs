@@ -15,7 +15,7 @@ internal static class MemoryIndexes
 
     /// <summary>Returns the part for an expression.</summary>
     public static SqlIndexColumn PartOf(string expression, IReadOnlyList<SqlColumn> columns) =>
-        SqlIndexColumn.Of(StoredExpression.OfIndex(expression, isPredicate: false, "t", columns).Bound);
+        SqlIndexColumn.Of(TextExpression.Read(expression, new(PlaceKind.IndexPart, "t", columns)).Bound);
 
     /// <summary>Returns the function that gives the key of a row in an index, or null if the index lacks the row.</summary>
     /// <param name="table">The table.</param>
@@ -47,7 +47,9 @@ internal static class MemoryIndexes
             part.IsDescending || part.HasNullsFirst || part.Expression?.Syntax is not (null or CallSyntax { Name: "lower" }));
         return new(syntax.Name!.Value.Text, [.. parts], syntax.Form == IndexForm.UniqueIndex)
         {
-            Predicate = syntax.Predicate is { Text: var text } ? StoredExpression.OfIndex(text, true, "t", table.Columns).Bound : null,
+            Predicate = syntax.Predicate is { Text: var text }
+                ? TextExpression.Read(text, new(PlaceKind.IndexPredicate, "t", table.Columns)).Bound
+                : null,
             Orders = isOrdered ? [.. syntax.Columns.Select(part => new PartOrder(part.IsDescending, !part.HasNullsFirst))] : [],
             NullsNotDistinct = syntax.NullsNotDistinct,
         };

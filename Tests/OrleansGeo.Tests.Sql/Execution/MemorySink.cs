@@ -23,7 +23,8 @@ internal sealed class MemorySink(MemoryTables tables) : IRowSink
 
     public void AddCheck(SqlTable table, string text)
     {
-        var condition = SchemaExpressions.BindCheck(SchemaExpressions.Parse(text), table.Name, table.Columns, new EvaluationContext());
+        var condition = SchemaExpressions.Bind(
+            SchemaExpressions.Parse(text), new(PlaceKind.Check, table.Name, table.Columns), new EvaluationContext());
         _checks.Add((table.Name, ExpressionCompiler.Compile(condition, position => position)));
     }
 

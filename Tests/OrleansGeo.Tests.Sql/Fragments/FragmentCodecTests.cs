@@ -52,7 +52,7 @@ public sealed class FragmentCodecTests
     }
 
     private static Expression Bind(string sql) => SchemaExpressions
-        .BindCheck(SchemaExpressions.Parse($"({sql}) IS NULL"), "t", [], new EvaluationContext())
+        .Bind(SchemaExpressions.Parse($"({sql}) IS NULL"), new(PlaceKind.Check, "t", []), new EvaluationContext())
         is var test && test is IsNull one ? one.Operand : test;
 
     private static void AssertRoundTrip(Expression expression) =>

@@ -30,9 +30,8 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, stri
 
     public void AddTo(MemoryEngine engine, EvaluationContext context)
     {
-        var columns = Columns
-            .Select(column => new SqlColumn(column.Name, TypeOf(column.Type), column.Nullable) { Default = column.ToDefault() })
-            .ToImmutableArray();
+        var plain = Array.ConvertAll(Columns, column => new SqlColumn(column.Name, TypeOf(column.Type), column.Nullable));
+        var columns = plain.Zip(Columns, (one, column) => one with { Default = column.ToDefault(one.Type, plain) }).ToImmutableArray();
         var primaryKey = Indexes.Where(index => index.Primary).SelectMany(index => index.Keys).Select(key => KeyOf(key, columns).Column);
         var indexes = Indexes.Where(index => !index.Primary)
             .Select(index => new SqlIndex(index.Name, [.. index.Keys.Select(key => KeyOf(key, columns))], index.Unique));
@@ -61,13 +60,13 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, stri
 /// <param name="Last">The last value of the column's sequence.</param>
 internal sealed record RecordedColumn(string Name, string Type, bool Nullable, string? Generated, string? Default, long Last)
 {
-    public ColumnDefault? ToDefault() => (Generated, Default) switch
+    public ColumnDefault? ToDefault(SqlType type, SqlColumn[] columns) => (Generated, Default) switch
     {
         ("a" or "d", _) => new ColumnDefault.Sequence(IsAlways: Generated == "a"),
         (_, null) => null,
-        ("s", _) => new ColumnDefault.Computed(Default),
+        ("s", _) => TextDefaults.Computed(Default, columns),
         _ when Default.StartsWith("nextval(") => new ColumnDefault.Sequence(IsAlways: false) { IsSerial = true },
-        _ => new ColumnDefault.Evaluated(Default),
+        _ => TextDefaults.Evaluated(Default, type),
     };
 }
 

@@ -99,7 +99,7 @@ public sealed class BinaryFormatTests
     public void A_record_has_the_bytes_that_PostgreSQL_sends()
     {
         var row = SchemaExpressions.Parse("ROW(1, NULL::text, ROW(true), ARRAY[ROW(2::int2)])");
-        var bound = SchemaExpressions.BindDefault(row, SqlType.Record, new());
+        var bound = SchemaExpressions.Bind(row, ExpressionPlace.OfDefault(SqlType.Record), new EvaluationContext());
         Assert.Equal(
             "00000004" + "000000170000000400000001" + "00000019ffffffff" + "000008c90000000d00000001000000100000000101"
             + "000008ef000000260000000100000000000008c900000001000000010000000e0000000100000015000000020002",

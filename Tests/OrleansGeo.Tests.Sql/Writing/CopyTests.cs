@@ -15,7 +15,7 @@ public sealed class CopyTests
             new("id", SqlType.Integer, false) { Default = new ColumnDefault.Sequence(IsAlways: true) },
             new("a", SqlType.Text, true),
             new("b", SqlType.Named("varchar", 3), true) { Default = new ColumnDefault.Fixed(SqlValue.Text("d")) },
-            new("twice", SqlType.Integer, true) { Default = new ColumnDefault.Computed("2 * id") },
+            new("twice", SqlType.Integer, true) { Default = TextDefaults.Computed("2 * id", [new("id", SqlType.Integer, false)]) },
         ], [0], []),
         []);
 

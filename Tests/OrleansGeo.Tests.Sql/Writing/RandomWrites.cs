@@ -59,10 +59,10 @@ internal sealed class RandomWrites(Prng random)
     public static MemoryEngine CreateEngine()
     {
         var engine = new MemoryEngine(new());
-        var (identity, sum) = (new ColumnDefault.Sequence(IsAlways: false), new ColumnDefault.Computed("id + a"));
+        var (identity, sum) = (new ColumnDefault.Sequence(IsAlways: false), TextDefaults.Computed("id + a", s_columns));
         Add("p", [0], [new("p_b_key", [new(2)], IsUnique: true)], identity with { IsSerial = true }, Fixed(1), null, null);
         Add("q", [1, 0], [], null, Fixed(0), Fixed(2), null);
-        Add("r", [0], [], identity, null, sum, new ColumnDefault.Evaluated("'a'"));
+        Add("r", [0], [], identity, null, sum, TextDefaults.Evaluated("'a'", SqlType.Text));
         Add("s", [], [], Fixed(3), null, null, null);
         engine.Sink.AddCheck(engine.Tables.FindTable("p")!, "a <> 7");
         return engine;

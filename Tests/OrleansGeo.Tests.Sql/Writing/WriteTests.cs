@@ -12,12 +12,13 @@ public sealed class WriteTests
 
     public WriteTests()
     {
-        var uuid = new ColumnDefault.Evaluated("gen_random_uuid()");
+        var uuid = TextDefaults.Evaluated("gen_random_uuid()", SqlType.Uuid);
         var rowid = new SqlColumn("rowid", SqlType.Uuid, false) { IsHidden = true, Default = uuid };
         _engine.Tables.Add(new("notes", [new("body", SqlType.Text, true), rowid, new("createdAt", SqlType.Integer, true)], [1], []), []);
         var id = new SqlColumn("id", SqlType.Integer, false) { Default = new ColumnDefault.Sequence(IsAlways: false) };
-        var half = new SqlColumn("half", SqlType.Integer, true) { Default = new ColumnDefault.Computed("n / 2") };
-        _engine.Tables.Add(new("items", [id, new("n", SqlType.Integer, true), new("t", SqlType.Text, true), half], [0], []), []);
+        var n = new SqlColumn("n", SqlType.Integer, true);
+        var half = new SqlColumn("half", SqlType.Integer, true) { Default = TextDefaults.Computed("n / 2", [id, n]) };
+        _engine.Tables.Add(new("items", [id, n, new("t", SqlType.Text, true), half], [0], []), []);
         var random = new Prng(1);
         _engine.CreateContext = () => new() { Random = random };
     }

@@ -181,6 +181,7 @@ public sealed class DescriptorTests
         var plain when plain == typeof(ObjectUse) => new ObjectUse(5, 2, UserKind.Routine, 3),
         var plain when plain == typeof(ViewSpec) =>
             new ViewSpec("SELECT a FROM ", [new(14, 5, "t", [new(1, "a")])], [new("b", "a", "a comment")], ViewCheckOption.Local),
+        var plain when plain == typeof(ExpressionTree) => new ExpressionTree([1, 2], ["n"], [new(1, 5, 2, "f")], NeedsSql: true),
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(CollationSpec) => new CollationSpec("public", "ci", "und", IsDeterministic: true),
         var plain when plain == typeof(RoutineSpec) => new RoutineSpec(1, "CREATE FUNCTION", "a comment"),

@@ -1,7 +1,19 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Localities;
+
+/// <summary>A check of a table, or of the domain of a column.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Condition">Its tree. The id of each column is its position.</param>
+internal sealed record BoundCheck(string Name, Expression Condition)
+{
+    /// <summary>The result for a row that fails it.</summary>
+    public RowViolation Violation { get; init; } = new(SqlStates.CheckViolation, null, Name);
+
+    /// <summary>Reads a stored check.</summary>
+    /// <exception cref="SqlException">The check is not valid for the columns of the table.</exception>
+    public static BoundCheck Of(CheckSpec check, TableSpec table) => new(check.Name, TableExpression.Of(check).Bind(table));
+}
 
 /// <summary>A check of a table, ready to test rows. Any thread may use it.</summary>
 internal sealed class CompiledCheck
@@ -14,30 +26,18 @@ internal sealed class CompiledCheck
 
     private readonly RowExpression _condition;
     private readonly TimeUse _uses;
+    private readonly BoundCheck _check;
 
-    /// <summary>Binds and compiles a check.</summary>
-    /// <exception cref="SqlException">The check is not valid for these columns.</exception>
-    public CompiledCheck(CheckSpec check, TableSpec table)
-    {
-        (Name, _condition) = (check.Name, new(Bind(check, table), table, WorkBytesMax));
-        _uses = UsesOf(_condition.Bound);
-    }
-
-    public string Name { get; }
-
-    /// <summary>The result for a row that fails it; null for the violation of a check with its name.</summary>
-    public RowViolation? Violation { get; init; }
+    /// <summary>Compiles a check that needs nothing but its row.</summary>
+    /// <exception cref="SqlException">It is too complex.</exception>
+    public CompiledCheck(BoundCheck check, TableSpec table) =>
+        (_check, _condition, _uses) = (check, new(check.Condition, table, WorkBytesMax), UsesOf(check.Condition));
 
     /// <inheritdoc cref="RowExpression.Positions"/>
     public int[] Positions => _condition.Positions;
 
     /// <inheritdoc cref="RowExpression.HasFixedCost"/>
     public bool HasFixedCost => _condition.HasFixedCost;
-
-    /// <summary>Binds a check to the columns of a table.</summary>
-    /// <exception cref="SqlException">The check is not valid for these columns.</exception>
-    public static StoredExpression Bind(CheckSpec check, TableSpec table) =>
-        StoredExpression.OfCheck(check.Expression, table.Name, RowExpression.ColumnsOf(table));
 
     /// <summary>Tells if the check may have another result with the settings of a session than with the defaults.</summary>
     public bool DependsOn(TimeSettings times) => (_uses & times.Changed) != TimeUse.None;
@@ -47,13 +47,11 @@ internal sealed class CompiledCheck
     {
         try
         {
-            return _condition.Evaluate(row, inputs) is { IsNull: false, IsTrue: false }
-                ? Violation ?? new(SqlStates.CheckViolation, null, Name)
-                : null;
+            return _condition.Evaluate(row, inputs) is { IsNull: false, IsTrue: false } ? _check.Violation : null;
         }
         catch (SqlException error)
         {
-            return new(error.State, null, Name) { Message = error.Message };
+            return new(error.State, null, _check.Name) { Message = error.Message };
         }
     }
 

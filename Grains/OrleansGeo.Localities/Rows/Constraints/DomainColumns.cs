@@ -1,5 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Localities;
 
@@ -15,16 +14,17 @@ internal static class DomainColumns
             : null;
 
     /// <summary>Returns the constraints of the domain of a column as checks of its table, so that every write obeys them.</summary>
-    public static IEnumerable<CompiledCheck> ChecksOf(ColumnSpec column, TableSpec table)
+    public static IEnumerable<BoundCheck> ChecksOf(ColumnSpec column, int position)
     {
         if (DomainOf(column) is not { } domain)
         {
             yield break;
         }
 
+        var value = new ColumnRef(position, RowLayout.TypeOf(column).Sql);
         if (domain.RefusesNull)
         {
-            yield return new(new(domain.Identity.Name, $"{QuotedNames.Quote(column.Name)} IS NOT NULL"), table)
+            yield return new(domain.Identity.Name, new Not(new IsNull(value)))
             {
                 Violation = new(SqlStates.NotNullViolation, column.Name, null)
                 {
@@ -35,7 +35,7 @@ internal static class DomainColumns
 
         foreach (var check in domain.AllChecks)
         {
-            yield return new(new(check.Name, TypeDeclarations.Bind(check.Text, domain.Base).WithColumnNames(_ => column.Name)), table);
+            yield return new(check.Name, check.Bound.Rewrite(node => node is ColumnRef ? value : null));
         }
     }
 

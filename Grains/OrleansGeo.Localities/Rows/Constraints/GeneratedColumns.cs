@@ -1,6 +1,5 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
-using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Localities;
 
@@ -14,7 +13,8 @@ internal sealed class GeneratedColumns
     public const string BugSkipsPatches = "generated.skips-patches";
 
     private readonly RowLayout _layout;
-    private readonly (int Position, RowExpression Value)[] _all;
+    // A column that calls a function has no value here; CallingRules computes it.
+    private readonly (int Position, Expression Tree, int[] Inputs, RowExpression? Value)[] _all;
 
     private GeneratedColumns(RowLayout layout)
     {
@@ -22,41 +22,45 @@ internal sealed class GeneratedColumns
         _layout = layout;
         _all =
         [
-            .. table.Columns.Index().Where(static one => one.Item.GeneratedAs is not null)
-                .Select(one => (one.Index, new RowExpression(Bind(one.Item, table), table, CompiledCheck.WorkBytesMax))),
+            .. from one in table.Columns.Index()
+            where one.Item.GeneratedAs is not null
+            let tree = Bind(one.Item, table)
+            let value = CallingRules.IsGenerated(one.Item) ? null : new RowExpression(tree, table, CompiledCheck.WorkBytesMax)
+            select (one.Index, tree, tree.ColumnIds(), value),
         ];
     }
 
     /// <inheritdoc cref="RowExpression.HasFixedCost"/>
-    public bool HasFixedCost => Array.TrueForAll(_all, static one => one.Value.HasFixedCost);
+    public bool HasFixedCost => Array.TrueForAll(_all, static one => one.Value is not { HasFixedCost: false });
 
     /// <summary>Returns null for a table without generated columns.</summary>
     public static GeneratedColumns? Of(RowLayout layout) =>
         layout.Table.Spec.Columns.Any(static column => column.GeneratedAs is not null) ? new(layout) : null;
 
-    /// <summary>Binds the expression of a generated column.</summary>
+    /// <summary>Returns the tree of a generated column, with the cast to its type.</summary>
     /// <exception cref="SqlException">It is not valid for the columns of the table.</exception>
-    public static StoredExpression Bind(ColumnSpec column, TableSpec table) =>
-        StoredExpression.OfGenerated(column.GeneratedAs!, RowLayout.TypeOf(column).Sql, table.Name, RowExpression.ColumnsOf(table));
+    public static Expression Bind(ColumnSpec column, TableSpec table) =>
+        SchemaExpressions.Assign(TableExpression.Of(column)!.Bind(table), RowLayout.TypeOf(column).Sql);
 
-    /// <summary>Binds an expression for a column, and reads its literals with the settings of a context.</summary>
-    /// <exception cref="SqlException">It is not valid for the columns of the table.</exception>
-    public static Expression Bind(ExpressionSyntax value, ColumnSpec column, TableSpec table, EvaluationContext context) =>
-        SchemaExpressions.BindGenerated(
-            value, table.Name, RowExpression.ColumnsOf(table), RowLayout.TypeOf(column).Sql, new(catalog: null, [], context));
+    /// <summary>Returns the violation of a row that gives null to a generated column with NOT NULL.</summary>
+    public static RowViolation NullIn(ColumnSpec column) =>
+        RowViolation.OfGenerated(column.Name, new(SqlStates.NotNullViolation, "it must not be null"));
 
     /// <summary>Returns the columns of a valid table that are computed from a column.</summary>
     public static IEnumerable<ColumnSpec> DependentsOf(TableSpec table, string input) =>
-        table.Columns.Where(column => column.GeneratedAs is not null && Bind(column, table).Columns.Contains(input));
+        table.Columns.Where(column => column.GeneratedAs is not null && TableExpression.Of(column)!.InputsIn(table).Contains(input));
 
     /// <summary>Returns the error for an increment of a generated column.</summary>
     public static GeoError CannotIncrement(TableInfo table, string column) =>
         new GeoError(GeoErrorKind.Unprocessable, "generated-column", $"the column {column} is generated; add to its inputs instead", column)
             .WithState(SqlStates.GeneratedAlways, table, column);
 
+    /// <summary>Returns the tree of the generated column at a position, with the cast to its type.</summary>
+    public Expression TreeAt(int position) => Array.Find(_all, one => one.Position == position).Tree;
+
     /// <summary>Returns the positions of the columns that are computed from the column at a position.</summary>
     public IEnumerable<int> DependentsOf(int input) =>
-        _all.Where(one => one.Value.Positions.Contains(input)).Select(static one => one.Position);
+        _all.Where(one => one.Inputs.Contains(input)).Select(static one => one.Position);
 
     /// <summary>Sets the generated values of a whole row, which is given by position.</summary>
     /// <param name="row">The row.</param>
@@ -96,8 +100,13 @@ internal sealed class GeneratedColumns
     private RowViolation? Compute(ReadOnlySpan<Datum> from, Span<Datum> row)
     {
         var inputs = new CheckInputs(row.Length);
-        foreach (var (position, value) in _all)
+        foreach (var (position, _, _, value) in _all)
         {
+            if (value is null)
+            {
+                continue;
+            }
+
             try
             {
                 row[position] = _layout.Types[position].Store(value.Evaluate(from, inputs));
@@ -109,7 +118,7 @@ internal sealed class GeneratedColumns
 
             if (row[position].IsNull && !_layout.AcceptsNull(position))
             {
-                return RowViolation.OfGenerated(_layout.Column(position).Name, new(SqlStates.NotNullViolation, "it must not be null"));
+                return NullIn(_layout.Column(position));
             }
         }
 

@@ -37,20 +37,20 @@ internal sealed class RowConstraints
     {
         var (table, spec) = (layout.Table, layout.Table.Spec);
         var pending = PlantedBug.Is(BugIgnoresPendingChecks) ? [] : table.PendingChecks.Select(static one => one.Check);
-        var checks = spec.Checks.Concat(pending).Select(check => new CompiledCheck(check, spec)).ToList();
-        var ofDomains = spec.Columns.SelectMany(column => DomainColumns.ChecksOf(column, spec)).ToList();
+        var own = BindChecks(spec, spec.Checks.Concat(pending)).ToLookup(check => IsCalling(check, spec));
+        var checks = own[false].Select(check => new CompiledCheck(check, spec));
         if (table.PendingType is { } next)
         {
             _changing = table.ColumnIds.IndexOf(next.ColumnId);
-            var column = spec.Columns[_changing] with { SqlType = next.SqlType };
-            var later = spec with { Columns = spec.Columns.SetItem(_changing, column) };
-            _nextType = RowLayout.TypeOf(column);
-            checks.AddRange(spec.Checks.Select(check => new CompiledCheck(check, later)).Where(one => one.Positions.Contains(_changing)));
-            ofDomains.AddRange(DomainColumns.ChecksOf(column, later));
+            var later = spec with { Columns = spec.Columns.SetItem(_changing, spec.Columns[_changing] with { SqlType = next.SqlType }) };
+            later = TableExpressions.Follow(spec, later, TableExpressions.WithTypesOf(later));
+            _nextType = RowLayout.TypeOf(later.Columns[_changing]);
+            checks = checks.Concat(BindChecks(later, later.Checks).Where(check => !IsCalling(check, later))
+                .Select(check => new CompiledCheck(check, later)).Where(one => one.Positions.Contains(_changing)));
         }
 
-        // PostgreSQL reports the first violated check by name.
-        _checks = [.. ofDomains, .. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
+        _checks = [.. checks];
+        Calling = own[true].Any() || layout.HasCallingRules ? new(layout, [.. own[true]]) : null;
         _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits || position == _changing)];
         Generated = GeneratedColumns.Of(layout);
         (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true) && Generated is null);
@@ -86,9 +86,12 @@ internal sealed class RowConstraints
     /// <summary>Null if the table has no generated column.</summary>
     public GeneratedColumns? Generated { get; }
 
+    /// <summary>The rules that this class cannot apply; null if the table has none.</summary>
+    public CallingRules? Calling { get; }
+
     /// <summary>True if a check or a generated column uses the column at a position.</summary>
-    public bool IsChecked(int position) =>
-        Array.Exists(_checks, check => check.Positions.Contains(position)) || Generated?.DependentsOf(position).Any() == true;
+    public bool IsChecked(int position) => Array.Exists(_checks, check => check.Positions.Contains(position))
+        || Generated?.DependentsOf(position).Any() == true || Calling?.Tests(position) == true;
 
     /// <summary>Tests a whole row, given by position, for NOT NULL and the checks. Its region may still be null.</summary>
     public GeoError? Check(ReadOnlySpan<Datum> row)
@@ -217,6 +220,14 @@ internal sealed class RowConstraints
 
     /// <summary>True if <see cref="TestResult"/> can take milliseconds for a write.</summary>
     public bool IsResultCostly(KeyWrite write) => AreCostly && KeepsColumns(write.Kind);
+
+    // PostgreSQL reports the first violated check by name, after those of domains.
+    private static IEnumerable<BoundCheck> BindChecks(TableSpec table, IEnumerable<CheckSpec> checks) => table.Columns
+        .SelectMany(DomainColumns.ChecksOf)
+        .Concat(checks.OrderBy(static check => check.Name, StringComparer.Ordinal).Select(check => BoundCheck.Of(check, table)));
+
+    private static bool IsCalling(BoundCheck check, TableSpec table) => !check.Condition.IsImmutable()
+        || check.Condition.ColumnIds().Any(position => CallingRules.IsGenerated(table.Columns[position]));
 
     private static bool KeepsColumns(WriteKind kind) => kind is WriteKind.Merge or WriteKind.Increment or WriteKind.Upsert;
 

@@ -49,10 +49,26 @@ internal sealed class RowDefaults
         column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false }
         || DomainColumns.DefaultOf(column) is not null;
 
-    /// <summary>Binds the default function of a column.</summary>
-    /// <exception cref="SqlException">The default function of the column is not valid.</exception>
-    public static Expression Bind(ColumnSpec column) =>
-        StoredExpression.OfDefault(column.DefaultFunction ?? DomainColumns.DefaultOf(column)!, RowLayout.TypeOf(column).Sql).Bound;
+    /// <summary>True if only the runner of SQL can compute the default of a column.</summary>
+    public static bool NeedsSql(ColumnSpec column) => column is { DefaultFunction: not null, Tree.NeedsSql: true };
+
+    /// <summary>Returns the expression of a default of a column or of its domain, without the cast to its type; else null.</summary>
+    /// <exception cref="SqlException">It is not valid.</exception>
+    public static Expression? TreeOf(ColumnSpec column)
+    {
+        if (SequenceObjects.NameIn(column) is { } name)
+        {
+            return new NextValue(new(LinkKind.Sequence, column.UsedSequence ?? SequenceObjects.Lost, Part: 0, name));
+        }
+
+        var text = column.DefaultFunction ?? DomainColumns.DefaultOf(column);
+        return column.GeneratedAs is not null || (text is null && column.Tree is null) ? null
+            : new TableExpression(PlaceKind.Default, text ?? "", column.Tree, column).Bind(table: null);
+    }
+
+    /// <summary>Does the same with that cast, for a column that has such an expression.</summary>
+    /// <exception cref="SqlException">It is not valid.</exception>
+    public static Expression Bind(ColumnSpec column) => SchemaExpressions.Assign(TreeOf(column)!, RowLayout.TypeOf(column).Sql);
 
     /// <summary>Returns the value of a bound default.</summary>
     /// <exception cref="SqlException">The expression fails, or its value does not fit.</exception>
@@ -69,6 +85,9 @@ internal sealed class RowDefaults
     /// <summary>Returns the value of the column at a position, whose default is an expression.</summary>
     /// <exception cref="SqlException">The expression fails, or its value does not fit.</exception>
     public Datum Evaluate(int position, DefaultInputs inputs) => Evaluate(_expressions[position]!, _layout.Types[position], inputs);
+
+    /// <summary>Returns the default of the column at a position with the cast to its type, if that is an expression; else null.</summary>
+    public Expression? ExpressionAt(int position) => _expressions[position];
 
     /// <summary>Returns the positions of the columns whose values must be generated for a write.</summary>
     public int[] MissingIn(RowWrite write) =>

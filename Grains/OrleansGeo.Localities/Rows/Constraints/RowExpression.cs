@@ -1,6 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
-using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Localities;
 
@@ -15,14 +13,13 @@ internal sealed class RowExpression
     // An evaluator keeps state, so a thread takes it out while it uses it. Another thread compiles its own meanwhile.
     private Instance? _idle;
 
-    /// <summary>Compiles an expression that is bound to <see cref="ColumnsOf"/> a table.</summary>
+    /// <summary>Compiles an expression in which the id of each column is its position.</summary>
     /// <param name="expression">The expression.</param>
     /// <param name="table">The table.</param>
     /// <param name="workBytesMax">The work after which an evaluation is stopped.</param>
-    public RowExpression(StoredExpression expression, TableSpec table, long workBytesMax)
+    public RowExpression(Expression expression, TableSpec table, long workBytesMax)
     {
-        (Bound, _workBytesMax) = (expression.Bound, workBytesMax);
-        Positions = [.. expression.Columns.Select(name => table.Columns.Index().First(column => column.Item.Name == name).Index)];
+        (Bound, Positions, _workBytesMax) = (expression, expression.ColumnIds(), workBytesMax);
         _types = [.. Positions.Select(position => RowLayout.TypeOf(table.Columns[position]))];
         (_idle, HasFixedCost) = (Compile(), !Bound.Contains(HasVariableCost));
     }
@@ -35,10 +32,6 @@ internal sealed class RowExpression
 
     /// <summary>True if its work depends only on its length, and not on the values of a row.</summary>
     public bool HasFixedCost { get; }
-
-    /// <summary>Returns the columns of a table as the binder needs them.</summary>
-    public static ImmutableArray<SqlColumn> ColumnsOf(TableSpec table) =>
-        [.. table.Columns.Select(static column => new SqlColumn(column.Name, RowLayout.TypeOf(column).Sql, IsNullable: true))];
 
     /// <summary>Returns the value for a row, which is given by position.</summary>
     /// <exception cref="SqlException">The expression fails for this row, or the row has needed too much work.</exception>

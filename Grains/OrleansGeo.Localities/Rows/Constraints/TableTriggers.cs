@@ -1,6 +1,9 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>Tells which writes fire the triggers of a table. Hot path: it allocates nothing. Pure.</summary>
+/// <summary>
+/// Tells which writes fire the triggers of a table. Its <see cref="CallingRules"/> count as a trigger of inserts and updates, because they
+/// need the same way to SQL. Hot path: it allocates nothing. Pure.
+/// </summary>
 internal static class TableTriggers
 {
     public static bool HasTriggersFor(this TableInfo table, TriggerEvent kind)
@@ -13,7 +16,7 @@ internal static class TableTriggers
             }
         }
 
-        return false;
+        return kind is TriggerEvent.Insert or TriggerEvent.Update && RowLayout.Of(table).HasCallingRules;
     }
 
     /// <summary>Only the stored row tells whether a put or upsert is an insert or an update.</summary>

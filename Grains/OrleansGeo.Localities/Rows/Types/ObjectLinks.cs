@@ -21,7 +21,7 @@ internal static class ObjectLinks
             spec = spec with { View = view with { Names = [.. view.Names.Select(name => name with { Record = Next(name.Record) })] } };
         }
 
-        return record with { Spec = TypeCopies.Map(spec, Next) };
+        return TableExpressions.Relink(record with { Spec = TypeCopies.Map(spec, Next) }, link => link with { Record = Next(link.Record) });
 
         long Next(long identity) => identities.GetValueOrDefault(identity, identity);
 

@@ -15,42 +15,21 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
     /// <summary>Returns a definition in which each copy is changed, also one below a domain.</summary>
     public static TableSpec Change(TableSpec spec, Func<DefinedType, DefinedType> change)
     {
-        return WithTypes(spec, [.. spec.Columns.Select(one => TypeRecords.Parse(one.SqlType) is { } type ? Mapped(type) : null)]);
+        return WithTypes(spec, [.. spec.Columns.Select(one => TypeRecords.Parse(one.SqlType) is { } type ? Mapped(type) : null)], Mapped);
 
         SqlType Mapped(SqlType type) => type.Definition is not { } old ? type : Replace(type, change(Rebased(old, Mapped)));
     }
 
-    /// <summary>Returns a definition with other types for some columns. Its expressions follow the names of their enums.</summary>
-    /// <param name="spec">The definition.</param>
-    /// <param name="types">For each column another version of its type, or null.</param>
-    public static TableSpec WithTypes(TableSpec spec, SqlType?[] types)
-    {
-        (SqlType? From, SqlType? To)[] changes = [.. spec.Columns.Select(static one => TypeRecords.Parse(one.SqlType)).Zip(types)];
-        return spec with
-        {
-            Columns =
-            [
-                .. spec.Columns.Zip(types, (column, type) => column with
-                {
-                    SqlType = type?.Declaration ?? column.SqlType,
-                    DefaultFunction = Text(column.DefaultFunction),
-                    GeneratedAs = Text(column.GeneratedAs),
-                }),
-            ],
-            Checks = [.. spec.Checks.Select(check => check with { Expression = Text(check.Expression)! })],
-            Triggers = [.. spec.Triggers.Select(trigger => trigger with { Condition = Text(trigger.Condition) })],
-            Indexes =
-            [
-                .. spec.Indexes.Select(index => index with
-                {
-                    Columns = [.. index.Columns.Select(part => IndexSpec.IsExpression(part) ? Text(part)! : part)],
-                    Predicate = Text(index.Predicate),
-                }),
-            ],
-        };
+    /// <summary>Returns the copies in the expressions of a record that are outdated, each with its present version.</summary>
+    public IEnumerable<(SqlType Copy, SqlType Next)> ChangesInExpressions(TableInfo record) =>
+        from link in ObjectUses.LinksIn(record)
+        where link.Kind == (int)LinkKind.Type
+        let copy = TypeRecords.Parse(link.Name)!
+        where Current(copy).Declaration != link.Name
+        select (copy, Current(copy));
 
-        string? Text(string? text) => text is null ? null : Renamed(text, changes);
-    }
+    /// <summary>Returns the definition of a record with some of its <see cref="ChangesOf"/>, and with its expressions up to date.</summary>
+    public TableSpec Updated(TableInfo record, SqlType?[] changes) => WithTypes(record.Spec, changes, Current);
 
     /// <summary>Returns the type that a column or domain has with another version of its definition.</summary>
     public static SqlType Replace(SqlType type, DefinedType next) =>
@@ -78,6 +57,18 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
             && (record.Spec.Kind == RecordKind.Type ? DefinitionOf(record)!.Type : Current(copy)) is var next
             && next.Declaration != column.SqlType ? next : null),
     ];
+
+    // Each column gets the type at its position, unless that is null.
+    private static TableSpec WithTypes(TableSpec spec, SqlType?[] types, Func<SqlType, SqlType> inExpressions)
+    {
+        (SqlType? From, SqlType? To)[] changes = [.. spec.Columns.Select(static one => TypeRecords.Parse(one.SqlType)).Zip(types)];
+        var next = spec with
+        {
+            Columns = [.. spec.Columns.Zip(types, static (column, type) => column with { SqlType = type?.Declaration ?? column.SqlType })],
+            Triggers = [.. spec.Triggers.Select(one => one.Condition is { } text ? one with { Condition = Renamed(text, changes) } : one)],
+        };
+        return TableExpressions.Follow(spec, next, (_, tree) => tree.WithDefinedTypes(inExpressions));
+    }
 
     private static DefinedType Rebased(DefinedType type, Func<SqlType, SqlType> change)
     {

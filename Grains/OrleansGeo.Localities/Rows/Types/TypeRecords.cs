@@ -56,8 +56,8 @@ internal static class TypeRecords
     public static int OidOf(long id) => checked((int)(TypeIdentity.FirstOid + id));
 
     /// <summary>
-    /// Returns null unless a change of columns takes the last one of an enum that a stored expression names. The result describes that
-    /// change, which is not supported, because such an expression is bound without a catalog.
+    /// Returns null unless a change of columns takes the last one of an enum that the condition of a trigger names. The result
+    /// describes that change, which is not supported, because such a condition is bound without a catalog.
     /// </summary>
     public static string? FindLostEnum(IEnumerable<ColumnSpec> before, IEnumerable<ColumnSpec> after, IEnumerable<string?> expressions)
     {
@@ -71,7 +71,7 @@ internal static class TypeRecords
             });
         }
 
-        return lost is null ? null : $"dropping or converting the last column of the type {lost} while an expression of its table names it";
+        return lost is null ? null : $"dropping or converting the last column of the type {lost} while a trigger of its table names it";
 
         static TypeLookup EnumsOf(IEnumerable<ColumnSpec> columns) =>
             TypeResolution.Among(columns.Select(static column => RowLayout.TypeOf(column).Sql));

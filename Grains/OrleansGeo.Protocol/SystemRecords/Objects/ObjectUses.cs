@@ -8,7 +8,26 @@ internal static class ObjectUses
     /// <summary>Returns all that a record needs. A use ends with the column that has it.</summary>
     public static IEnumerable<ObjectUse> Of(TableInfo record) =>
         record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId))
-            .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypesIn(record));
+            .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypesIn(record))
+            .Concat(UsesInTrees(record));
+
+    /// <summary>Returns the links of all trees in a record.</summary>
+    public static IEnumerable<TreeLink> LinksIn(TableInfo record) => TreesIn(record).SelectMany(static one => one.Tree.Links);
+
+    /// <summary>Returns the functions, sequences and types that the trees in a record need.</summary>
+    public static IEnumerable<ObjectUse> UsesInTrees(TableInfo record) =>
+        TreesIn(record).SelectMany(static one => one.Tree.Links.Select(link => new ObjectUse(link.Record, link.Part, one.User, one.Id)));
+
+    /// <summary>True if a use means the sequence of a column, and not the column itself.</summary>
+    public static bool IsOfSerial(ObjectUse use, TableInfo needed) => needed.Spec.Kind == RecordKind.Table && use.Part != ObjectUse.Whole
+        && use.User is UserKind.Default or UserKind.Check or UserKind.Routine;
+
+    /// <summary>Returns the check with an <see cref="ObjectUse.UserId"/>.</summary>
+    public static CheckSpec CheckOf(TableInfo record, int id) => ChecksOf(record).ElementAt(id);
+
+    /// <summary>Returns the indexes that have a use.</summary>
+    public static IEnumerable<IndexSpec> IndexesWith(TableInfo record, ObjectUse use) => record.Spec.Indexes.Where(index =>
+        index.Functions.Contains(use) || index.Trees.Any(tree => tree.Links.Any(link => link.Record == use.Record)));
 
     /// <summary>Returns the types that the columns of a table need, or the one that a domain is based on.</summary>
     public static IEnumerable<ObjectUse> TypesIn(TableInfo record)
@@ -71,7 +90,9 @@ internal static class ObjectUses
     {
         UserKind.Trigger =>
             $"trigger {record.Spec.Triggers.First(one => one.Id == use.UserId).Name} on {RowlessObjects.Describe(record.Spec)}",
-        UserKind.Index => $"index {record.Spec.Indexes.First(one => one.Functions.Contains(use)).Name}",
+        UserKind.Index => $"index {IndexesWith(record, use).First().Name}",
+        UserKind.Check => $"constraint {CheckOf(record, use.UserId).Name} on {RowlessObjects.Describe(record.Spec)}",
+        UserKind.Default => $"the default of {Describe(record, use.UserId)}",
         _ => Describe(record, use.UserId),
     };
 
@@ -86,5 +107,34 @@ internal static class ObjectUses
 
         return part == ObjectUse.PrimaryKey ? $"the primary key of {whole}"
             : $"column {record.Spec.Columns[record.ColumnIds.IndexOf(part)].Name} of {whole}";
+    }
+
+    private static IEnumerable<CheckSpec> ChecksOf(TableInfo record) =>
+        record.Spec.Checks.Concat(record.PendingChecks.Select(static pending => pending.Check));
+
+    private static IEnumerable<(ExpressionTree Tree, UserKind User, int Id)> TreesIn(TableInfo record)
+    {
+        foreach (var (number, check) in ChecksOf(record).Index().Where(static one => one.Item.Tree is not null))
+        {
+            yield return (check.Tree!, UserKind.Check, number);
+        }
+
+        foreach (var (column, id) in record.Spec.Columns.Zip(record.ColumnIds).Where(static one => one.First.Tree is not null))
+        {
+            yield return (column.Tree!, column.GeneratedAs is null ? UserKind.Default : UserKind.Column, id);
+        }
+
+        foreach (var routine in record.Spec.Routines)
+        {
+            foreach (var tree in routine.Defaults)
+            {
+                yield return (tree, UserKind.Routine, routine.Id);
+            }
+        }
+
+        foreach (var tree in record.Spec.Indexes.SelectMany(static index => index.Trees))
+        {
+            yield return (tree, UserKind.Index, 0);
+        }
     }
 }

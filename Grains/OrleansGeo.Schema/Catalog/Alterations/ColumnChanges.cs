@@ -22,8 +22,7 @@ internal static class ColumnChanges
             TableAlteration.DropColumn => TableHistory.KeepColumns(table, Drop(ConstraintRules.WithoutUses(next, column.Name), position)),
             TableAlteration.DropFormerColumnName drop => TableHistory.KeepColumns(
                 table, WithHistory(next, position, history => history with { FormerNames = history.FormerNames.Remove(drop.Name) })),
-            TableAlteration.RenameColumn rename => rename.Name == column.Name ? next
-                : Rename(ConstraintRules.Rename(next, column.Name, rename.Name), position, rename.Name),
+            TableAlteration.RenameColumn rename => rename.Name == column.Name ? next : Rename(next, position, rename.Name),
             TableAlteration.SetDefault set => TableHistory.KeepColumns(table, WithColumn(next, position, Normal(WithDefault(column, set)))),
             TableAlteration.SetSequence set => TableHistory.KeepColumns(table, WithColumn(next, position, WithSequence(column, set))),
             TableAlteration.RestartSequence restart => WithColumn(next, position, Restarted(column, restart.Value)),
@@ -40,6 +39,7 @@ internal static class ColumnChanges
         Default = set.Value.IsNull ? null : DatumWidening.To(column.Type, set.Value),
         DefaultFunction = set.Function,
         UsedSequence = null,
+        Tree = column.GeneratedAs is null ? set.Tree : column.Tree,
     };
 
     /// <summary>Returns a column with another sequence, or with none.</summary>
@@ -104,7 +104,7 @@ internal static class ColumnChanges
                 Locality = spec.Locality is TableLocality.RegionalByRow byRow ? InLocality(byRow) : spec.Locality,
             },
         };
-        return WithHistory(renamed, position, history => history with
+        return WithHistory(TableExpressions.Follow(spec, renamed, static (_, tree) => tree), position, history => history with
         {
             FormerNames = history.FormerNames.Remove(name).Add(former),
             FirstName = history.FirstName ?? former,
@@ -112,8 +112,14 @@ internal static class ColumnChanges
 
         ImmutableArray<string> InList(ImmutableArray<string> columns) => [.. columns.Select(one => one == former ? name : one)];
 
-        IndexSpec InIndex(IndexSpec index) =>
-            IndexExpressions.WithColumnNames(index, spec, one => one == former ? name : one) with { Storing = InList(index.Storing) };
+        IndexSpec InIndex(IndexSpec index) => index with
+        {
+            Columns = [.. index.Columns.Select(InPart)],
+            Storing = InList(index.Storing),
+        };
+
+        string InPart(string part) =>
+            !IndexSpec.IsExpression(part) && IndexSpec.ColumnOf(part) == former ? IndexSpec.WithColumn(part, name) : part;
 
         TableLocality InLocality(TableLocality.RegionalByRow locality) => locality with
         {

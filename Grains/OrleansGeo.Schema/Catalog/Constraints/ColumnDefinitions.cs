@@ -90,7 +90,8 @@ internal static class ColumnDefinitions
 
         if (RowDefaults.IsGenerated(column))
         {
-            if (SequenceObjects.IsNumbered(column) || RowDefaults.Bind(column) is not { IsVolatile: false } expression)
+            if (SequenceObjects.IsNumbered(column) || RowDefaults.NeedsSql(column)
+                || RowDefaults.Bind(column) is not { IsVolatile: false } expression)
             {
                 return DefinitionErrors.Unsupported(
                     "default-needed",
@@ -161,7 +162,11 @@ internal static class ColumnDefinitions
             var expression = column.DefaultFunction!.Length <= GeoLimits.ExpressionBytesMax
                 ? RowDefaults.Bind(column) : throw new SqlException(SqlStates.LimitExceeded, "the expression is too long");
             var isUuid = expression is Call { Function.Name: "gen_random_uuid" };
-            RowDefaults.Evaluate(expression, type, ExampleInputs);
+            if (!RowDefaults.NeedsSql(column))
+            {
+                RowDefaults.Evaluate(expression, type, ExampleInputs);
+            }
+
             column = column with { DefaultFunction = isUuid ? ColumnSpec.RandomUuid : column.DefaultFunction.Trim() };
             return null;
         }

@@ -3,10 +3,11 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Checks the constraints of a table whose columns are valid, and makes the checks follow changes of columns. Pure.</summary>
+/// <summary>Checks the constraints of a table whose columns are valid. Pure.</summary>
 internal static class ConstraintRules
 {
     private const string Field = "checks";
+    private const int TreeBytesMax = 16 * GeoLimits.ExpressionBytesMax;
 
     /// <summary>Returns null when the checks of a table are valid, and its declared types fit its key and indexes.</summary>
     /// <param name="table">The table.</param>
@@ -25,12 +26,7 @@ internal static class ConstraintRules
         {
             try
             {
-                // A row may move to another region without a write of its client.
-                var expression = CompiledCheck.Bind(checks[i], table);
-                checks[i] = expression.Columns.Contains(region)
-                    ? throw SqlException.Unsupported($"a check on the region column {region}")
-                    : checks[i] with { Expression = expression.WithColumnNames(static name => name) };
-                _ = new CompiledCheck(checks[i], table);
+                checks[i] = Checked(checks[i], table, region);
             }
             catch (SqlException error)
             {
@@ -38,7 +34,7 @@ internal static class ConstraintRules
             }
         }
 
-        normal = table with { Checks = [.. checks], Columns = GeneratedColumnRules.WithInputNames(table, static name => name) };
+        normal = table with { Checks = [.. checks] };
         return null;
     }
 
@@ -63,24 +59,24 @@ internal static class ConstraintRules
     /// <summary>Returns a table without the checks that use a column.</summary>
     public static TableInfo WithoutUses(TableInfo table, string column) => Without(table, check => Uses(table.Spec, check, column));
 
-    /// <summary>Returns a table whose expressions use the new name of a column. The column itself is renamed afterwards.</summary>
-    public static TableInfo Rename(TableInfo table, string column, string name)
+    private static bool Uses(TableSpec table, CheckSpec check, string column) => TableExpression.Of(check).InputsIn(table).Contains(column);
+
+    private static CheckSpec Checked(CheckSpec check, TableSpec table, string? region)
     {
-        return table with
+        // A row may move to another region without a write of its client.
+        var bound = BoundCheck.Of(check, table);
+        if (bound.Condition.ColumnIds().Any(position => table.Columns[position].Name == region))
         {
-            Spec = table.Spec with
-            {
-                Checks = [.. table.Spec.Checks.Select(Renamed)],
-                Columns = GeneratedColumnRules.WithInputNames(table.Spec, one => one == column ? name : one),
-            },
-            PendingChecks = [.. table.PendingChecks.Select(pending => pending with { Check = Renamed(pending.Check) })],
-        };
+            throw SqlException.Unsupported($"a check on the region column {region}");
+        }
 
-        CheckSpec Renamed(CheckSpec check) =>
-            check with { Expression = CompiledCheck.Bind(check, table.Spec).WithColumnNames(one => one == column ? name : one) };
+        if (check.Tree is not { NeedsSql: true })
+        {
+            _ = new CompiledCheck(bound, table);
+        }
+
+        return check.Tree is null ? check.With(TableExpression.Of(check).With(bound.Condition, table, storesTree: false)) : check;
     }
-
-    private static bool Uses(TableSpec table, CheckSpec check, string column) => CompiledCheck.Bind(check, table).Columns.Contains(column);
 
     // The record of a table also keeps earlier versions of it, and all must fit into one row.
     private static GeoError? CheckLimits(TableSpec table) =>
@@ -95,6 +91,8 @@ internal static class ConstraintRules
             .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
             .Sum(static text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > GeoLimits.ExpressionBytesMax
             ? TooMany($"the expressions of checks, defaults and indexes of a table can have at most {GeoLimits.ExpressionBytesMax} bytes")
+        : TableExpressions.In(table).Sum(static one => (long?)one.Tree?.Nodes.Length + one.Tree?.Links.Sum(static link => link.Name.Length))
+            > TreeBytesMax ? TooMany("the expressions of checks, defaults and indexes of the table are too large")
         : null;
 
     private static GeoError TooMany(string detail) => DefinitionErrors.Of(SqlStates.LimitExceeded, "too-many-checks", detail, Field);

@@ -31,6 +31,11 @@ internal static class DefinitionErrors
             return $"the foreign key {ranked.Name} acts after those of newer tables";
         }
 
+        if (TableExpressions.In(table).FirstOrDefault(static one => one.Tree is not null) is { } bound)
+        {
+            return $"the table {table.Name} has the expression {DatumText.Quote(bound.Text)}";
+        }
+
         var renamed = table.Columns.FirstOrDefault(
             static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
         return renamed is null ? null : $"the enum of {renamed.Name} has a renamed value";

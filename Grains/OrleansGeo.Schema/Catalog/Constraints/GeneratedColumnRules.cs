@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Checks the generated columns of a table, and makes their expressions follow the names of columns. Pure.</summary>
+/// <summary>Checks the generated columns of a table. Pure.</summary>
 internal static class GeneratedColumnRules
 {
     public const string Code = "generated-column";
@@ -26,13 +26,6 @@ internal static class GeneratedColumnRules
         return null;
     }
 
-    /// <summary>Returns the columns of a valid table, with other names in their expressions.</summary>
-    public static ImmutableArray<ColumnSpec> WithInputNames(TableSpec table, Func<string, string> rename) =>
-    [
-        .. table.Columns.Select(column => column.GeneratedAs is null ? column
-            : column with { GeneratedAs = GeneratedColumns.Bind(column, table).WithColumnNames(rename) }),
-    ];
-
     /// <summary>Says which column is computed from a column; null if none is.</summary>
     public static string? FindUse(TableSpec table, string input) =>
         GeneratedColumns.DependentsOf(table, input).FirstOrDefault() is { } column ? $"{column.Name} is generated from it" : null;
@@ -47,14 +40,14 @@ internal static class GeneratedColumnRules
 
     private static void CheckInputs(TableSpec table, ColumnSpec column)
     {
-        var expression = GeneratedColumns.Bind(column, table);
-        if (expression.Bound.Contains(node => node is ColumnRef input && table.Columns[input.Column].GeneratedAs is not null))
+        var inputs = Array.ConvertAll(GeneratedColumns.Bind(column, table).ColumnIds(), position => table.Columns[position]);
+        if (Array.Exists(inputs, static input => input.GeneratedAs is not null))
         {
             throw new SqlException(SqlStates.InvalidObjectDefinition, "a generated column cannot be computed from a generated column");
         }
 
         // A row may move to another region without a write of its client.
-        if (table.Locality is TableLocality.RegionalByRow byRow && expression.Columns.Contains(byRow.Column))
+        if (table.Locality is TableLocality.RegionalByRow byRow && Array.Exists(inputs, input => input.Name == byRow.Column))
         {
             throw SqlException.Unsupported("a column that is generated from the region column");
         }

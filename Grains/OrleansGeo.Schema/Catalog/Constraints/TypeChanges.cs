@@ -23,18 +23,30 @@ internal static class TypeChanges
         }
 
         changed = to.Storage == from.Storage ? changed : ColumnChanges.Widen(changed, position, to.Storage);
-        if (ColumnDefinitions.Check(changed.Spec.Columns[position] with { SqlType = sqlType }, out var normal) is { } invalid)
+        var typed = changed.Spec.Columns[position] with { SqlType = to.WithDomain.Declaration };
+        var next = changed with { Spec = changed.Spec with { Columns = changed.Spec.Columns.SetItem(position, typed) } };
+        if (TryFollow(table.Spec, position, ref next) is { } unfit)
+        {
+            return unfit;
+        }
+
+        if (ColumnDefinitions.Check(next.Spec.Columns[position], out var normal) is { } invalid)
         {
             return invalid;
         }
 
-        if (to.Form == ValueForm.Verbatim && normal.Default is { IsNull: false } constant)
+        if (to.Form == ValueForm.Verbatim && normal is { Default: { IsNull: false } constant, Tree: null })
         {
             // New rows get the text that the former type has shown.
             normal = normal with { Default = from.Convert(to, constant, new()) };
         }
 
         changed = ColumnChanges.WithColumn(changed, position, normal);
+        changed = changed with
+        {
+            Spec = next.Spec with { Columns = next.Spec.Columns.SetItem(position, normal) },
+            PendingChecks = next.PendingChecks,
+        };
         return ConstraintRules.Check(changed);
     }
 
@@ -55,6 +67,27 @@ internal static class TypeChanges
         (from.Sql.Element ?? from.Sql) is { Kind: TypeKind.Numeric, Scale: not null } or { Kind: TypeKind.Money }
         && (to.Sql.Element ?? to.Sql) is { Kind: TypeKind.Numeric, Scale: null };
 
+    // Gives the expressions of a table the new type of a column, and computes its constant default again.
+    private static GeoError? TryFollow(TableSpec before, int position, ref TableInfo table)
+    {
+        try
+        {
+            table = TableExpressions.Follow(before, table, TableExpressions.WithTypesOf(table.Spec));
+            if (table.Spec.Columns[position] is { Default: not null, Tree: not null } column)
+            {
+                var value = RowDefaults.Evaluate(RowDefaults.Bind(column), RowLayout.TypeOf(column), ColumnDefinitions.ExampleInputs);
+                var columns = table.Spec.Columns.SetItem(position, column with { Default = value });
+                table = table with { Spec = table.Spec with { Columns = columns } };
+            }
+
+            return null;
+        }
+        catch (SqlException error)
+        {
+            return DefinitionErrors.Of(error.State, "bad-check", $"an expression does not fit the new type: {error.Message}", Field);
+        }
+    }
+
     private static GeoError? CheckConversion(TableInfo table, ColumnSpec column, StoredType from, StoredType to) =>
         !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment) ? DefinitionErrors.Of(
             SqlStates.DatatypeMismatch, "not-wider", $"the column {column.Name} cannot be cast automatically to the type {to.Sql}", Field)
@@ -62,6 +95,8 @@ internal static class TypeChanges
             && table.Spec.Indexes.FirstOrDefault(one => one.Inputs.Contains(column.Name)) is { } index
             ? DefinitionErrors.Unsupported(
                 "column-in-use", $"an expression of the index {index.Name} uses {column.Name}; use ALTER TABLE of SQL", Field)
+        : to.Sql != from.Sql && RowLayout.Of(table).Constraints.Calling?.Tests(table.IndexOf(column.Name)) == true
+            ? DefinitionErrors.Unsupported("column-in-use", $"a check of {column.Name} calls a function; use ALTER TABLE of SQL", Field)
         : to.Storage == from.Storage ? CollationLimits.CheckChange(table.Spec, column.Name, from.Sql, to.Sql)
         : DatumWidening.Widens(from.Storage, to.Storage) ? ColumnRules.CheckStorageChange(table, column.Name)
         : DefinitionErrors.Unsupported(

@@ -22,13 +22,14 @@ internal static class TypeLinks
         foreach (var (index, table) in PlantedBug.Is(BugKeepsOldCopies) ? [] : written)
         {
             var objects = ObjectGraph.Of(view, table.Database);
-            if (Check(table, id => byIdentity[id].FirstOrDefault() ?? objects.FindRecord(id), out var changes) is { } error)
+            var copies = new TypeCopies(Find);
+            if (Check(table, Find, out var changes) is { } error)
             {
                 return (null, error);
             }
 
-            var isOutdated = Array.Exists(changes, static type => type is not null);
-            var next = isOutdated ? IndexSteps.Newer(table) with { Spec = TypeCopies.WithTypes(table.Spec, changes) } : table;
+            var isOutdated = Array.Exists(changes, static type => type is not null) || copies.ChangesInExpressions(table).Any();
+            var next = isOutdated ? IndexSteps.Newer(table) with { Spec = copies.Updated(table, changes) } : table;
 
             // The database may have got a region while the table was dropped.
             var regions = view.Databases.GetValueOrDefault(table.Database)?.Spec.Regions ?? [];
@@ -41,6 +42,8 @@ internal static class TypeLinks
             {
                 writes = writes.SetItem(index, writes[index] with { Value = SystemRecords.Encode(next) });
             }
+
+            TableInfo? Find(long identity) => byIdentity[identity].FirstOrDefault() ?? objects.FindRecord(identity);
         }
 
         return (new(writes), null);
@@ -67,7 +70,11 @@ internal static class TypeLinks
             }
         }
 
-        return null;
+        var lost = new TypeCopies(find).ChangesInExpressions(table)
+            .FirstOrDefault(static one => !TypeCopies.KeepsValues(one.Copy, one.Next));
+        return lost.Copy is null ? null : DefinitionErrors.Of(
+            SqlStates.WrongObjectState, "type-changed",
+            $"an expression of {RowlessObjects.Describe(table.Spec)} uses the type {lost.Copy}, which has renamed a label since", "table");
     }
 
     /// <summary>Returns the error for a column whose values may not fit its type any more. A statement can be planned again.</summary>

@@ -35,7 +35,7 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             from identity in changed.Keys
             from one in before.UsesOf(identity)
             where After(one.User.Identity) is { } user && ObjectUses.Of(user).Contains(one.Use)
-            select CheckKept(one.User, one.Use);
+            select CheckKept(After(one.User.Identity)!, one.Use);
         return ofKept.Concat(NewUses.Select(one => CheckNew(one.User, one.Use))).Concat(changed.Values.Select(CheckConditions))
             .FirstOrDefault(static error => error is not null);
     }
@@ -44,9 +44,10 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
         state, "object-in-use",
         $"cannot {change} {ObjectUses.Describe(needed, part)} because {user} depends on it; drop that first, with SQL", "table");
 
-    // The definition of a routine has the names of its types as text.
+    // A signature has the names of its types. Only SQL updates them (NameUpdates).
     private static GeoError? CheckName(TableInfo user, ObjectUse use, TableInfo needed) =>
-        use.User != UserKind.Routine || StoredRoutines.NamesInSignature(user.Spec, use.UserId).Contains(needed.Spec.Name) ? null
+        use.User != UserKind.Routine || !user.Spec.Uses.Contains(use)
+        || StoredRoutines.NamesInSignature(user.Spec, use.UserId).Contains(needed.Spec.Name) ? null
         : DefinitionErrors.Unsupported(
             "object-in-use",
             $"the {ObjectUses.DescribeUser(user, use)} needs the {RowlessObjects.Describe(needed.Spec)} under its former name", "table");
@@ -55,6 +56,9 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
     private static bool LacksTriggerFunction(ObjectUse use, TableInfo needed) =>
         use.User == UserKind.Trigger && needed.Spec.Kind == RecordKind.Routines
         && StoredRoutines.In(needed.Spec).Any(one => one.Id == use.Part && one.Syntax.Result is not { IsTrigger: true });
+
+    private static bool LacksSerial(ObjectUse use, TableInfo needed) =>
+        ObjectUses.IsOfSerial(use, needed) && needed.Spec.Columns[needed.ColumnIds.IndexOf(use.Part)].Sequence is null;
 
     // The declaration of a column may follow a change of a type that it uses.
     private bool IsRetyped(TableInfo table, int column, ColumnSpec then, ColumnSpec now) =>
@@ -72,7 +76,8 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
 
     private GeoError? CheckNew(TableInfo user, ObjectUse use)
     {
-        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part) || LacksTriggerFunction(use, needed))
+        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part) || LacksTriggerFunction(use, needed)
+            || LacksSerial(use, needed))
         {
             return DefinitionErrors.Of(
                 SqlStates.UndefinedObject, "needed-object-missing",
@@ -106,6 +111,11 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
         if (former.Spec.Kind != RecordKind.Table || use.Part is ObjectUse.Whole or ObjectUse.PrimaryKey)
         {
             return CheckName(user, use, next);
+        }
+
+        if (ObjectUses.IsOfSerial(use, next))
+        {
+            return LacksSerial(use, next) ? InUse(SqlStates.DependentObjects, "drop the sequence of", former, use.Part, name) : null;
         }
 
         var (then, now) = (former.Spec.Columns[former.ColumnIds.IndexOf(use.Part)], next.Spec.Columns[next.ColumnIds.IndexOf(use.Part)]);

@@ -75,13 +75,13 @@ internal static class IndexRules
             try
             {
                 // A row may move to another region without a write of its client.
-                var inputs = IndexExpressions.WithColumnNames(index, table, static name => name).Inputs;
+                var inputs = TableExpression.Of(index).SelectMany(one => one.InputsIn(table)).ToHashSet();
                 if (inputs.Contains(region!))
                 {
                     throw SqlException.Unsupported($"an expression or predicate on the region column {region}");
                 }
 
-                if (!inputs.SequenceEqual(index.Inputs))
+                if (!inputs.SetEquals(index.Inputs))
                 {
                     throw SqlException.Unsupported("a change of an index expression");
                 }

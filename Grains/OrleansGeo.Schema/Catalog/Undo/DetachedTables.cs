@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>
@@ -24,9 +26,8 @@ internal static class DetachedTables
         var spec = table.Spec.Triggers.Aggregate(table.Spec, static (rest, one) => ObjectUses.Without(rest, UserKind.Trigger, one.Id));
         return PlantedBug.Is(BugKeepsLinks) ? table : table with { Spec = spec with { Columns = [.. spec.Columns.Select(Detached)] } };
 
-        ColumnSpec Detached(ColumnSpec column) => column.UsedSequence is { } sequence && !along.Contains(sequence)
-            ? column with { OwnedSequence = null, UsedSequence = null, DefaultFunction = null }
-            : column with { OwnedSequence = null };
+        ColumnSpec Detached(ColumnSpec column) => SequencesOf(column).All(along.Contains) ? column with { OwnedSequence = null }
+            : column with { OwnedSequence = null, UsedSequence = null, DefaultFunction = null, Tree = null };
     }
 
     /// <summary>Names the triggers and defaults that a table has lost, such as "trigger audit", and its own survival goal.</summary>
@@ -34,11 +35,14 @@ internal static class DetachedTables
         before.Triggers.ExceptBy(after.Triggers.Select(static one => one.Id), static one => one.Id)
             .Select(static one => $"trigger {one.Name}")
             .Concat(before.Columns.Zip(after.Columns)
-                .Where(static pair => pair is { First.UsedSequence: not null, Second.UsedSequence: null })
+                .Where(static pair => pair is { First.DefaultFunction: not null, Second.DefaultFunction: null })
                 .Select(static pair => $"default of column {pair.First.Name}"))
             .Concat(LostGoal(before, after));
 
     /// <summary>Names the goal of a table if its database no longer has the regions for it.</summary>
     public static IEnumerable<string> LostGoal(TableSpec before, TableSpec after) =>
         (before.Survive, after.Survive) is (SurvivalGoal.Region, null) ? ["survival goal region"] : [];
+
+    private static IEnumerable<long> SequencesOf(ColumnSpec column) => column.UsedSequence is { } only ? [only]
+        : (column.Tree?.Links ?? []).Where(static link => link.Kind == (int)LinkKind.Sequence).Select(static link => link.Record);
 }

@@ -53,7 +53,8 @@ internal static class UsedObjects
 
     // TypeLinks compares the types of columns, and UseRules the functions of triggers.
     private static IEnumerable<ObjectUse> UsesInText(TableInfo record) =>
-        record.Spec.Uses.Where(static use => use.User is UserKind.Record or UserKind.Routine);
+        record.Spec.Uses.Where(static use => use.User is UserKind.Record or UserKind.Routine)
+            .Concat(ObjectUses.UsesInTrees(record));
 
     private static bool MeansSame(TableInfo then, TableInfo now, int part) => then.Spec.Kind switch
     {

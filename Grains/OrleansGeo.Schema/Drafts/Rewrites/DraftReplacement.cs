@@ -7,7 +7,8 @@ namespace OrleansGeo.Schema.Drafts;
 /// Fills the successor of a table. The rows are copied while the table is open. It is then closed, and only the last changes are copied
 /// while others wait. See docs/adr/0053.
 /// </summary>
-internal sealed class DraftReplacement(GatewayServices core, DraftServices services, CatalogDraft draft, RowWork.Replace work)
+internal sealed class DraftReplacement(
+    GatewayServices core, DraftServices services, CatalogDraft draft, RowWork.Replace work, DraftEvaluator evaluate)
 {
     /// <summary>Test builds only: the changes between the last look at a table and its closing are not copied.</summary>
     public const string BugSkipsLastChanges = "rewrites.skips-last-changes";
@@ -45,10 +46,18 @@ internal sealed class DraftReplacement(GatewayServices core, DraftServices servi
         long[] closing = [work.Former.Id, .. closedAlong];
 
         // A copy is as young as a new row. So a row whose age ends during the copy would come back, after others have seen it gone.
-        long[] first = work.Former.Spec.Expiry is { Column: null } ? [work.Table.Id, .. closing] : [work.Table.Id];
-        var (numbered, error) = await _holds.MakeExclusiveAsync(scope, first) is { } unplaced ? (0, unplaced)
-            : work.CopiesRows ? await CopyAsync(scope, closing, new(work, core.RandomId(), contextWith))
-            : (0, await _holds.MakeExclusiveAsync(scope, closing));
+        var conversion = work.CopiesRows ? new RowConversion(work, core.RandomId(), contextWith) : null;
+        var closesFirst = work.Former.Spec.Expiry is { Column: null } || conversion is { NeedsSql: true };
+        var (numbered, error) = (0L, await _holds.MakeExclusiveAsync(scope, closesFirst ? [work.Table.Id, .. closing] : [work.Table.Id]));
+        if (error is null && conversion is not null)
+        {
+            (numbered, error) = await CopyAsync(scope, closing, conversion);
+        }
+        else
+        {
+            error ??= await _holds.MakeExclusiveAsync(scope, closing);
+        }
+
         error ??= await SetCountersAsync(scope, numbered);
 
         // The moment of the replacement belongs to the successor alone.
@@ -61,7 +70,7 @@ internal sealed class DraftReplacement(GatewayServices core, DraftServices servi
     {
         var (wasClosed, progress) = (IsClosed, new RewriteProgress(core, services, draft, work));
         var numberIndex = conversion.NeedsNumbers && !wasClosed ? work.NumberIndex : default(long?);
-        var writer = new SuccessorWriter(core, services, conversion, numberIndex);
+        var writer = new SuccessorWriter(core, services, conversion, numberIndex, evaluate);
         var copy = new RowCopy(core, services, draft, work.Former, writer);
         draft.NoteHeld(work.Table.Id, draft.HoldOf(work.Table.Id)! with { IsFilled = true });
         var error = await CopyStoredAsync(scope, copy, progress) ?? (wasClosed ? null : await CloseAsync(scope, copy, closing, progress));

@@ -6,7 +6,8 @@ namespace OrleansGeo.Schema.Drafts;
 
 /// <summary>
 /// Computes what the successor of a table stores for a row. The result depends only on the row and its number, also for random values.
-/// So the copy of a row that changes can be found and removed again. Pure; one thread at a time may use it.
+/// So the copy of a row that changes can be found and removed again. That does not hold for a user's function, so a table whose conversion
+/// <see cref="NeedsSql"/> is closed first. Pure; one thread at a time may use it.
 /// </summary>
 internal sealed class RowConversion
 {
@@ -16,6 +17,8 @@ internal sealed class RowConversion
     private readonly ImmutableArray<byte> _salt;
     private readonly Func<Prng, EvaluationContext> _contextWith;
     private readonly Evaluator?[] _evaluators;
+    private readonly (int Position, Expression Value)[] _calling;
+    private readonly ImmutableArray<BoundCheck> _callingChecks;
     private readonly int[] _inputs;
     private readonly EvaluationContext? _sharedContext;
     private readonly bool _mayKeyCollide;
@@ -30,8 +33,14 @@ internal sealed class RowConversion
         (_from, _to, _origins) = (RowLayout.Of(work.Former), RowLayout.Of(work.Table), work.Origins);
         (_salt, _contextWith) = (salt, contextWith);
         Expression?[] expressions = [.. _origins.Select(static origin => origin.Conversion ?? DefaultOf(origin.Added))];
+        _calling =
+            [.. expressions.Index().Where(static one => one.Item?.NeedsSession() == true).Select(static one => (one.Index, one.Item!))];
+        _callingChecks = [.. (_to.Constraints.Calling?.Checks ?? []).Where(IsNewOrConverted)];
+        NeedsSql = _calling.Length > 0 || !_callingChecks.IsEmpty
+            || work.Table.Spec.Columns.Zip(_origins).Any(static one => CallingRules.IsGenerated(one.First) && !one.Second.KeepsValues);
         var inputs = new SortedSet<int>();
-        _evaluators = Array.ConvertAll(expressions, one => one is null ? null : ExpressionCompiler.Compile(one, Input));
+        _evaluators = Array.ConvertAll(
+            expressions, one => one is null ? null : ExpressionCompiler.Compile(one.NeedsSession() ? Constant.Null : one, Input));
         _inputs = [.. inputs];
         _sharedContext = Array.Exists(expressions, static one => one is { IsVolatile: true }) ? null : contextWith(new(0));
         _mayKeyCollide = _to.Regions is { FollowsFromKey: false } && !IsKnownUnique(IndexSpec.ElementsOf(work.Table.Spec.PrimaryKey));
@@ -44,6 +53,9 @@ internal sealed class RowConversion
             return position;
         }
     }
+
+    /// <summary>True if a value or a check calls a function or reads the session, so that rows need <see cref="TryAddAsync"/>.</summary>
+    public bool NeedsSql { get; }
 
     /// <summary>True if a new column has a sequence or is the hidden key, so that each row needs a number.</summary>
     public bool NeedsNumbers => _origins.Any(origin => origin.Added is { } added && (added.Sequence is not null || IsHiddenKey(added)));
@@ -69,6 +81,66 @@ internal sealed class RowConversion
             return Fault(key, error.State, error.Message);
         }
 
+        return TryAdd(row, values, writes);
+    }
+
+    /// <summary>Does the same for a conversion that <see cref="NeedsSql"/>.</summary>
+    /// <exception cref="SqlException">An expression fails.</exception>
+    public async ValueTask<GeoError?> TryAddAsync(FoundValue row, long number, List<KeyWrite> writes, TreeEvaluation sql)
+    {
+        var key = RowMapper.KeyOf(row.Key);
+        var before = _from.Decode(key.AsSpan(), row.Key, row.Value);
+        var values = Convert(row, before, number);
+        foreach (var (position, value) in _calling)
+        {
+            values[position] = _to.Types[position].Store(await sql.EvaluateAsync(value, _from, before));
+        }
+
+        if (_to.Constraints.Calling is { } rules && await rules.CompleteAsync(values, sql, _callingChecks) is { } violation)
+        {
+            return Fault(key, violation.State, $"it {violation.Description}");
+        }
+
+        return TryAdd(row, values, writes);
+    }
+
+    /// <summary>Returns the keys in other partitions that must be free for an insert of <c>TryAdd</c> to be unique.</summary>
+    public IEnumerable<Key> RivalsOf(KeyWrite insert)
+    {
+        if ((!_mayKeyCollide && _mayCollide.Length == 0) || !TableKeys.TryDecodeRow(insert.Key.Span, out _, out var id, out var columns))
+        {
+            return [];
+        }
+
+        var mayCollide = id == TableKeys.PrimaryIndex ? _mayKeyCollide
+            : Array.Find(_mayCollide, index => index.State.Id == id) is { } unique
+                && (unique.Spec.NullsNotDistinct || !Array.Exists(columns, static value => value.IsNull));
+        return mayCollide ? _to.Regions!.InAll(_to.Regions.NameOf(insert.Key)).Remove(insert.Key) : [];
+    }
+
+    /// <summary>Returns the error for a key of the successor that two rows need.</summary>
+    public GeoError Duplicate(Key taken)
+    {
+        TableKeys.TryDecodeRow(taken.Span, out _, out var id, out var values);
+        var (spec, index) = (_to.Table.Spec, _to.Indexes.FirstOrDefault(one => one.State.Id == id && one.Spec.Unique)?.Spec);
+        return DraftServices.Violation(
+            SqlStates.UniqueViolation,
+            $"{(index is null ? $"the key {spec.KeyName()}" : $"the index {index.Name}")} must be unique, but two rows would have "
+            + $"{Show(values)} in {string.Join(", ", index?.Columns ?? spec.PrimaryKey)}");
+    }
+
+    private static Expression? DefaultOf(ColumnSpec? added) =>
+        added is { Sequence: null } && RowDefaults.IsGenerated(added) ? RowDefaults.Bind(added) : null;
+
+    private static string Show(IEnumerable<Datum> values) =>
+        string.Join('/', values.Select(static value => value.IsNull ? "null" : DatumText.Format(value)));
+
+    private static GeoError Fault(ImmutableArray<Datum> key, string state, string why) =>
+        DraftServices.Violation(state, $"the row {Show(key)} cannot be rewritten: {why}");
+
+    private GeoError? TryAdd(FoundValue row, Datum[] values, List<KeyWrite> writes)
+    {
+        var key = RowMapper.KeyOf(row.Key);
         if (RowMapper.TryMapRow(_to, WriteKind.Insert, values, out _, out var write) is { } refused)
         {
             return Fault(key, refused.Facts?.GetValueOrDefault(SqlFacts.State) ?? SqlStates.LimitExceeded, refused.Detail);
@@ -102,39 +174,9 @@ internal sealed class RowConversion
         return null;
     }
 
-    /// <summary>Returns the keys in other partitions that must be free for an insert of <see cref="TryAdd"/> to be unique.</summary>
-    public IEnumerable<Key> RivalsOf(KeyWrite insert)
-    {
-        if ((!_mayKeyCollide && _mayCollide.Length == 0) || !TableKeys.TryDecodeRow(insert.Key.Span, out _, out var id, out var columns))
-        {
-            return [];
-        }
-
-        var mayCollide = id == TableKeys.PrimaryIndex ? _mayKeyCollide
-            : Array.Find(_mayCollide, index => index.State.Id == id) is { } unique
-                && (unique.Spec.NullsNotDistinct || !Array.Exists(columns, static value => value.IsNull));
-        return mayCollide ? _to.Regions!.InAll(_to.Regions.NameOf(insert.Key)).Remove(insert.Key) : [];
-    }
-
-    /// <summary>Returns the error for a key of the successor that two rows need.</summary>
-    public GeoError Duplicate(Key taken)
-    {
-        TableKeys.TryDecodeRow(taken.Span, out _, out var id, out var values);
-        var (spec, index) = (_to.Table.Spec, _to.Indexes.FirstOrDefault(one => one.State.Id == id && one.Spec.Unique)?.Spec);
-        return DraftServices.Violation(
-            SqlStates.UniqueViolation,
-            $"{(index is null ? $"the key {spec.KeyName()}" : $"the index {index.Name}")} must be unique, but two rows would have "
-            + $"{Show(values)} in {string.Join(", ", index?.Columns ?? spec.PrimaryKey)}");
-    }
-
-    private static Expression? DefaultOf(ColumnSpec? added) =>
-        added is { Sequence: null } && RowDefaults.IsGenerated(added) ? RowDefaults.Bind(added) : null;
-
-    private static string Show(IEnumerable<Datum> values) =>
-        string.Join('/', values.Select(static value => value.IsNull ? "null" : DatumText.Format(value)));
-
-    private static GeoError Fault(ImmutableArray<Datum> key, string state, string why) =>
-        DraftServices.Violation(state, $"the row {Show(key)} cannot be rewritten: {why}");
+    // As in PostgreSQL, other checks are not made again. One that reads the clock could fail for a row that once passed it.
+    private bool IsNewOrConverted(BoundCheck check) => !check.Condition.ColumnIds().All(position => _origins[position].KeepsValues)
+        || !_from.Table.Spec.Checks.Any(former => former.Name == check.Name && _to.Table.Spec.Checks.Contains(former));
 
     private Datum[] Convert(FoundValue row, Datum[] before, long number)
     {

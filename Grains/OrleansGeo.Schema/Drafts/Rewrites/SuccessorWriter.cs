@@ -8,7 +8,8 @@ namespace OrleansGeo.Schema.Drafts;
 /// <param name="services">The parts of drafts.</param>
 /// <param name="conversion">The conversion.</param>
 /// <param name="numberIndex">The index that keeps the number of each row by its former key; null if no row is removed again.</param>
-internal sealed class SuccessorWriter(GatewayServices core, DraftServices services, RowConversion conversion, long? numberIndex)
+internal sealed class SuccessorWriter(
+    GatewayServices core, DraftServices services, RowConversion conversion, long? numberIndex, DraftEvaluator evaluate)
 {
     /// <summary>Test builds only: of two rows with the same new key or unique value, one is lost.</summary>
     public const string BugIgnoresDuplicates = "rewrites.ignores-duplicates";
@@ -35,7 +36,7 @@ internal sealed class SuccessorWriter(GatewayServices core, DraftServices servic
 
         var numbers = Array.ConvertAll(known, number => number ?? (conversion.NeedsNumbers ? Numbered++ : 0));
         var notes = numberIndex is null ? [] : rows.Select((row, i) => NoteOf(row, numbers[i])).Where((_, i) => known[i] is null);
-        (var writes, error) = await core.Host.RunBesideAsync(() => Convert(rows, numbers, notes));
+        (var writes, error) = await ConvertAsync(scope, rows, numbers, notes);
         var taken = new HashSet<Key>();
         error ??= await WriteAsync(scope, writes, taken) ?? await FindRivalsAsync(scope, writes, taken);
         return error ?? (taken.Count == 0 || PlantedBug.Is(BugIgnoresDuplicates) ? null : conversion.Duplicate(taken.Min()));
@@ -52,6 +53,27 @@ internal sealed class SuccessorWriter(GatewayServices core, DraftServices servic
 
         (var writes, error) = await core.Host.RunBesideAsync(() => Convert(rows, Array.ConvertAll(numbers, static one => one ?? 0), []));
         return error ?? await WriteAsync(scope, Array.ConvertAll(writes, static write => KeyWrite.Nothing(write.Key)), taken: null);
+    }
+
+    private async Task<(KeyWrite[] Writes, GeoError? Error)> ConvertAsync(
+        RequestState scope, IReadOnlyList<FoundValue> rows, long[] numbers, IEnumerable<KeyWrite> others)
+    {
+        if (!conversion.NeedsSql || rows.Count == 0)
+        {
+            return await core.Host.RunBesideAsync(() => Convert(rows, numbers, others));
+        }
+
+        var (writes, fault) = (others.ToList(), default(GeoError));
+        var error = await evaluate(scope, rows.Count, async sql =>
+        {
+            for (var i = 0; i < rows.Count && fault is null; i++)
+            {
+                fault = await conversion.TryAddAsync(rows[i], numbers[i], writes, sql);
+            }
+
+            writes.Sort(static (a, b) => a.Key.CompareTo(b.Key));
+        });
+        return (error ?? fault) is { } failure ? ([], failure) : ([.. writes], null);
     }
 
     private (KeyWrite[] Writes, GeoError? Error) Convert(IReadOnlyList<FoundValue> rows, long[] numbers, IEnumerable<KeyWrite> others)

@@ -21,6 +21,9 @@ internal abstract class NewConstraint
     /// <summary>The other tables on whose rows the constraint depends.</summary>
     public virtual IEnumerable<TableInfo> OtherTables => [];
 
+    /// <summary>Whether only the runner of SQL can test a row. Only a draft adds such a constraint.</summary>
+    public virtual bool NeedsSql => false;
+
     /// <summary>Whether rows may have an <see cref="OutdatedColumnOf"/>.</summary>
     public virtual bool RewritesValues => false;
 
@@ -35,6 +38,9 @@ internal abstract class NewConstraint
 
     /// <summary>Returns null if a row, given by position, meets the constraint.</summary>
     public abstract RowFault? Test(Datum[] row);
+
+    /// <summary>Does the same for a constraint that <see cref="NeedsSql"/>.</summary>
+    public virtual ValueTask<RowFault?> TestAsync(Datum[] row, TreeEvaluation sql) => new(Test(row));
 
     /// <summary>Computes the next record of the table, with the constraint in force. Returns null if that is possible.</summary>
     public abstract GeoError? TryAccept(out TableInfo next);
@@ -62,9 +68,16 @@ internal abstract class NewConstraint
 
     private sealed class Check(TableInfo table, PendingCheck pending) : NewConstraint
     {
-        private readonly CompiledCheck _check = new(pending.Check, table.Spec);
+        private readonly BoundCheck _bound = BoundCheck.Of(pending.Check, table.Spec);
 
-        public override RowFault? Test(Datum[] row) => FaultOf(_check.Test(row, new(row.Length)));
+        public override bool NeedsSql => pending.Check.Tree is { NeedsSql: true };
+
+        private CompiledCheck Compiled => field ??= new(_bound, table.Spec);
+
+        public override RowFault? Test(Datum[] row) => FaultOf(Compiled.Test(row, new(row.Length)));
+
+        public override async ValueTask<RowFault?> TestAsync(Datum[] row, TreeEvaluation sql) =>
+            FaultOf((await sql.EvaluateAsync(_bound.Condition, RowLayout.Of(table), row)).IsFalse ? _bound.Violation : null);
 
         public override GeoError? TryAccept(out TableInfo next)
         {

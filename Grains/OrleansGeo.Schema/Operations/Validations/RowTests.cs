@@ -21,6 +21,22 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
         }
     }
 
+    /// <summary>Returns the first fault of some rows for a constraint that <see cref="NewConstraint.NeedsSql"/>.</summary>
+    public static async ValueTask<RowFault?> FindFaultAsync(
+        RowLayout layout, NewConstraint constraint, IReadOnlyList<FoundValue> rows, TreeEvaluation sql)
+    {
+        foreach (var row in rows)
+        {
+            var key = RowMapper.KeyOf(row.Key);
+            if (await constraint.TestAsync(layout.Decode(key.AsSpan(), row.Key, row.Value), sql) is { } fault)
+            {
+                return Of(key, fault);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>
     /// Returns a timestamp above all writes to some tables; null if a range did not answer. The question waits for transactions that wrote
     /// their intents before a fence, and may commit at a later timestamp.
@@ -99,8 +115,8 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
 
             return null;
         }
-
-        static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>
-            fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
     }
+
+    private static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>
+        fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
 }

@@ -13,23 +13,45 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// </summary>
 internal sealed class InlinedFunction
 {
+    // An expression can grow exponentially with the depth of its calls.
+    private const int IndexedNodesMax = 10_000;
+
     // The result for the types of the last call of each routine.
     private static readonly ConditionalWeakTable<SqlRoutine, Parsed> s_last = [];
 
-    private readonly StoredExpression _body;
-    private readonly List<SqlColumn> _parameters;
+    private readonly Expression _body;
 
-    private InlinedFunction(StoredExpression body, List<SqlColumn> parameters) => (_body, _parameters) = (body, parameters);
+    private InlinedFunction(Expression body) => _body = body;
 
     /// <summary>Returns the expression that a query computes for a call, which may be the call itself.</summary>
     public static Expression Expand(RoutineCall call, ISqlCatalog catalog) =>
         !call.HasEffects && call.Arguments.All(IsCheap) && call.Target.ParameterTypes.All(static one => one.Collation is null)
         && !catalog.HasAsciiCase && TryCreate(call.Target, catalog) is { } function
-            ? function._body.Bound.Rewrite(node => node is ColumnRef parameter ? call.Arguments[parameter.Column] : null)
+            ? function._body.Rewrite(node => node is ColumnRef parameter ? call.Arguments[parameter.Column] : null)
             : call;
 
-    /// <summary>Returns null for any other routine.</summary>
-    public static InlinedFunction? TryCreate(BoundRoutine target, ISqlCatalog catalog)
+    /// <summary>Replaces all calls in an expression of a new index. Its entries are computed where no routine can run.</summary>
+    /// <exception cref="SqlException">It calls another routine.</exception>
+    public static Expression ExpandInIndex(Expression bound, BindingContext statement) => bound.RewriteUp(node =>
+    {
+        if (node is not RoutineCall { Target.Routine.Syntax: var syntax } call)
+            return node;
+
+        // As in PostgreSQL, the body decides instead of the declaration where it is known.
+        var function = TryCreate(call.Target, statement.Catalog!);
+        if (function is null && syntax.Volatility != Volatility.Immutable)
+            throw new SqlException(SqlStates.InvalidObjectDefinition, "functions in an index must be marked IMMUTABLE");
+        if (function is null)
+            throw SqlException.Unsupported($"in an index, the function {syntax.Name}, which is more than one expression in SQL,");
+
+        var expanded = new Retyping(statement.Resolver, parameter => call.Arguments[parameter.Column]).Apply(function._body);
+        if (!expanded.HasAtMostNodes(IndexedNodesMax))
+            throw new SqlException(SqlStates.LimitExceeded, $"the calls in an index can expand to {IndexedNodesMax} parts");
+        return expanded;
+    });
+
+    // Returns null for any other routine.
+    private static InlinedFunction? TryCreate(BoundRoutine target, ISqlCatalog catalog)
     {
         var (routine, types) = (target.Routine, target.ParameterTypes.Add(target.Result));
         if (!s_last.TryGetValue(routine, out var last) || !last.Types.SequenceEqual(types))
@@ -38,19 +60,6 @@ internal sealed class InlinedFunction
         // A call in the body may mean a routine.
         return last.Function is null || routine.Outline.Calls.Any(call => RoutineBinder.Find(call, catalog, catalog.Path).Any()) ? null
             : last.Function;
-    }
-
-    /// <summary>Returns the text of the expression for the texts of some arguments; null if their copies exceed a length.</summary>
-    public string? TextFor(ImmutableArray<string> arguments, int charsMax)
-    {
-        var chars = 0L;
-        var text = _body.ReplaceColumns((name, _, _) =>
-        {
-            var position = _parameters.FindIndex(one => one.Name == name);
-            chars += arguments[position].Length;
-            return chars > charsMax ? null : $" {CastOf(arguments[position], _parameters[position].Type)} ";
-        });
-        return chars > charsMax ? null : text;
     }
 
     private static InlinedFunction? TryParse(BoundRoutine target)
@@ -73,9 +82,11 @@ internal sealed class InlinedFunction
                 text = $"CASE WHEN {lacksValue} THEN NULL ELSE {text} END";
             }
 
-            var body = StoredExpression.OfIndex(text, isPredicate: false, QualifiedNames.PartOf(syntax.Name), parameters);
-            var mayDiffer = body.Bound.Contains(static node => IsTimeConstant(node) || JsonConcatenation.MayMergeLiteral(node));
-            return body.Bound.Type == target.Result.Plain && !mayDiffer ? new(body, parameters) : null;
+            var body = TextExpression.Read(text, new(PlaceKind.IndexPart, QualifiedNames.PartOf(syntax.Name), parameters)).Bound;
+
+            // The settings of a session decide which time a literal means.
+            var mayDiffer = body.HasTimeConstant() || body.Contains(JsonConcatenation.MayMergeLiteral);
+            return body.Type == target.Result.Plain && !mayDiffer ? new(body) : null;
         }
         catch (SqlException)
         {
@@ -89,10 +100,6 @@ internal sealed class InlinedFunction
         || (argument is Cast { Type.Domain: null } cast && IsCheap(cast.Operand));
 
     private static bool IsPlain(SqlType type) => type.Definition is null && (type.Element ?? type).Kind <= TypeKind.Cidr;
-
-    // The settings of a session decide which time a literal means.
-    private static bool IsTimeConstant(Expression node) =>
-        node is Constant { Value.IsNull: false } && (node.Type.Element ?? node.Type).Kind is >= TypeKind.Date and <= TypeKind.Interval;
 
     private static string CastOf(string text, SqlType type) =>
         $"CAST({text} AS {(type.Element ?? type).ShortName}{(type.Element is null ? "" : "[]")})";

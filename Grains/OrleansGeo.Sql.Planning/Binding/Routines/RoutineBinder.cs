@@ -21,6 +21,8 @@ internal static class RoutineBinder
             return FoldBinder.Bind(syntax, call, scope);
         if (call.Target.Routine.Syntax.ReturnsSet)
             return CallBinder.AddSetFunction(syntax, RowsOf(call), scope);
+        if (scope.Statement.IsForDefinition)
+            return call;
         if (call.HasEffects || call.Arguments.Any(static one => one.IsVolatile || one.FindColumns().Count > 0))
             return InlinedFunction.Expand(call, scope.Statement.Catalog!);
 
@@ -128,6 +130,8 @@ internal static class RoutineBinder
         Expression ArgumentOf(int parameter)
         {
             var position = target.Positions[parameter];
+            if (position < 0 && syntax.Parameters[parameter].BoundDefault is { } tree)
+                return DefinitionLinker.Link(tree, [], scope.Statement);
             if (position < 0)
                 return ViewBinder.Within(scope, offset: 0, inner => ExpressionBinder.Bind(syntax.Parameters[parameter].Default!, inner));
             return parameter == chosen.Spread ? scope.Resolver.Array([.. arguments[position..]], types[parameter]) : arguments[position];

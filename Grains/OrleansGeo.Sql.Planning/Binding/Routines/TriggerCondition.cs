@@ -12,7 +12,7 @@ internal static class TriggerCondition
     /// <summary>Binds a condition. The id of an old column is its position, and those of the new ones follow.</summary>
     public static Expression Bind(ExpressionSyntax condition, SqlTable table, EvaluationContext context)
     {
-        var scope = SchemaExpressions.Stored(Scope.Outermost(new(new ColumnTypes(table), [], context)));
+        var scope = Scope.Outermost(new(new ColumnTypes(table), [], context) { Resolver = { IsForStoredExpression = true } });
         var rows = scope with { Relations = [RowOf("old"), RowOf("new")], Clause = s_clause };
         return ExpressionBinder.BindCondition(condition, rows, "WHEN");
 

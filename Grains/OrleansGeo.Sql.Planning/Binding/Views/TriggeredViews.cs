@@ -26,5 +26,9 @@ internal static class TriggeredViews
     }
 
     private static SqlColumn WithType(SqlColumn column, SqlType type) =>
-        column with { Type = type, Default = type.Domain?.Rules.Default is { } text ? new ColumnDefault.Evaluated(text) : null };
+        column with
+        {
+            Type = type,
+            Default = TypeDeclarations.DefaultOf(type.Domain) is { } value ? new ColumnDefault.Evaluated(() => value) : null,
+        };
 }

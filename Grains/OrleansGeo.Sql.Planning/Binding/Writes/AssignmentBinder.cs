@@ -130,13 +130,15 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         }
 
         row = plan.AddRow(computed, guard);
+        target.AddChecks(plan, row, guard);
         ImmutableArray<int> columns = [.. _values.Keys.Order()];
         return new(new(stored.Handle, columns, [.. columns.Select(column => row[column])], KeysOf(row)), row, triggers);
     }
 
     // A column that keeps its value is not assigned, so the statement need not read the columns that it is computed from.
     private bool MayDiffer(Expression value, int column) =>
-        value.Contains(node => node.OwnVolatility != Volatility.Immutable) || value != target.Compute(column, stored.Values);
+        value.Contains(node => node.OwnVolatility != Volatility.Immutable && node is not RoutineCall)
+        || value != target.Compute(column, stored.Values);
 
     private ImmutableArray<Expression> KeysOf(ImmutableArray<Expression> row)
     {

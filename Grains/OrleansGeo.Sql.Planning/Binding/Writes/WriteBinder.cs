@@ -88,8 +88,6 @@ internal static class WriteBinder
         foreach (var target in TruncatedTables(syntax, scope))
         {
             var (stored, table) = (target.Read(LockStrength.Update), target.Table);
-            if (syntax.RestartsIdentity && table.Columns.Any(column => column.OwnedSequence is not null))
-                throw SqlException.Unsupported("RESTART IDENTITY for a table that owns a sequence of CREATE SEQUENCE", syntax.Offset);
             var restarts = syntax.RestartsIdentity && table.Columns.Any(column => column.Default is ColumnDefault.Sequence);
             scope.Statement.ChangesSequences |= restarts;
             if (restarts)

@@ -8,8 +8,6 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>The written table, and the rules for the values of its columns. A row has an expression for each column.</summary>
 internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? table = null)
 {
-    private static readonly Clause s_definition = new("the definition of a column");
-
     public SqlTable Table { get; } = table ?? TableResolution.Find(syntax, scope.Statement.Catalog);
 
     /// <summary>The view that the statement names instead of the table, or null.</summary>
@@ -162,7 +160,8 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
         { IsRowId: true } => UuidFunctions.NewRowId,
         { Default: ColumnDefault.Fixed given, Type: var type } =>
             Assign(new Constant(given.Value, type.WithoutModifiers), column, syntax.Offset),
-        { Default: ColumnDefault.Evaluated given } => BindDefinition(given.Text, column, []),
+        { Default: ColumnDefault.Evaluated given } =>
+            Assign(DefinitionLinker.Link(given.Bind(), [], scope.Statement), column, syntax.Offset),
         { Default: ColumnDefault.Sequence } => Assign(SequenceBinder.Create(Table, column, [], scope.Statement), column, syntax.Offset),
         { Default: ColumnDefault.NextValue next } => Assign(SequenceBinder.NextOf(next, scope, syntax.Offset), column, syntax.Offset),
         var other => new Constant(default, other.Type),
@@ -171,25 +170,16 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
     /// <summary>Returns the value of a computed column in a row, or null for another column.</summary>
     public Expression? Compute(int column, ImmutableArray<Expression> row) =>
         Table.Columns[column].Default is ColumnDefault.Computed computed
-            ? BindDefinition(computed.Text, column, [Expose(row, Table.LocalName)]) : null;
+            ? Assign(DefinitionLinker.Link(computed.Bind(), row, scope.Statement), column, syntax.Offset) : null;
 
-    private Expression BindDefinition(string text, int column, ImmutableArray<Relation> relations)
+    /// <summary>Adds the <see cref="SqlTable.CallingChecks"/> of a complete row to a plan.</summary>
+    /// <param name="guard">Tells which rows of the plan are written, or null for all.</param>
+    public void AddChecks(WritePlan plan, ImmutableArray<Expression> row, Expression? guard)
     {
-        scope.Resolver.LiteralContext = new();
-        try
+        foreach (var check in Table.CallingChecks?.Invoke() ?? [])
         {
-            var inner = new Scope(scope.Statement, null, scope.Level) { Clause = s_definition, Relations = relations };
-            return Assign(ExpressionBinder.Bind(SchemaExpressions.Parse(text), inner), column, syntax.Offset);
-        }
-        catch (SqlException error)
-        {
-            // The error's own offset is in the stored text, and not in the statement.
-            throw new SqlException(
-                error.State, $"{error.Message}, in the definition of column \"{Table.Columns[column].Name}\"", syntax.Offset);
-        }
-        finally
-        {
-            scope.Resolver.LiteralContext = null;
+            var test = DefinitionLinker.Link(check, row, scope.Statement);
+            plan.Root = new FilterNode(plan.Root, guard is null ? test : WritePlan.Choose(guard, test, Constant.True));
         }
     }
 }

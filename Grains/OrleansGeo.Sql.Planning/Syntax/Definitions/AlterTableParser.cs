@@ -115,7 +115,7 @@ internal static class AlterTableParser
     private static TableAction ParseAdd(TokenCursor tokens)
     {
         if (ConstraintParser.AtTableConstraint(tokens))
-            return new TableAction.AddConstraint(ConstraintParser.ParseOfTable(tokens));
+            return new TableAction.AddConstraint(ConstraintParser.ParseOfTable(tokens, isAdded: true));
         tokens.Accept("column");
         var constraints = new List<ConstraintSyntax>();
         return new TableAction.AddColumn(tokens.Accept("if", "not", "exists"), ColumnParser.Parse(tokens, constraints), [.. constraints]);

@@ -10,7 +10,7 @@ internal static class ConstraintParser
     /// <summary>Parses CONSTRAINT and its name, if they come next.</summary>
     public static Identifier? ParseName(TokenCursor tokens) => tokens.Accept("constraint") ? tokens.TakeName() : null;
 
-    public static ConstraintSyntax ParseOfTable(TokenCursor tokens)
+    public static ConstraintSyntax ParseOfTable(TokenCursor tokens, bool isAdded = false)
     {
         var offset = tokens.Offset;
         var name = ParseName(tokens);
@@ -25,6 +25,13 @@ internal static class ConstraintParser
         if (tokens.At("check"))
             return ParseCheck(tokens, name, offset);
         var form = TryParseKeyForm(tokens) ?? throw tokens.Unexpected();
+        if (isAdded && form == IndexForm.UniqueConstraint && tokens.Accept("using", "index"))
+        {
+            var index = tokens.TakeName();
+            SkipTiming(tokens);
+            return new IndexSyntax(name, form, [], offset) { Existing = index };
+        }
+
         var nullsNotDistinct = form == IndexForm.UniqueConstraint && ParseNullsNotDistinct(tokens);
         tokens.Refuse("a constraint on an existing index", "using", "index");
         var key = new IndexSyntax(name, form, tokens.TakeListInParentheses(ParseKeyColumn), offset)

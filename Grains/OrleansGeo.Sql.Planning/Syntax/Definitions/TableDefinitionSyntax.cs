@@ -98,6 +98,9 @@ internal sealed record IndexSyntax(Identifier? Name, IndexForm Form, ImmutableAr
     /// <summary>The WHERE of a partial index, or null.</summary>
     public WrittenExpression? Predicate { get; init; }
 
+    /// <summary>The index of USING INDEX, or null. The constraint then lists no columns.</summary>
+    public Identifier? Existing { get; init; }
+
     public bool NullsNotDistinct { get; init; }
 }
 

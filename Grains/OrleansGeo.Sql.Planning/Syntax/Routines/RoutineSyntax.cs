@@ -33,6 +33,9 @@ internal sealed record RoutineParameter(string? Name, ParameterMode Mode, Declar
     /// <summary>The default as it was written, or null.</summary>
     public string? DefaultText { get; init; }
 
+    /// <summary>The tree that CREATE FUNCTION has bound for <see cref="Default"/>, or null.</summary>
+    public Expression? BoundDefault { get; init; }
+
     public bool IsInput => Mode is ParameterMode.In or ParameterMode.InOut or ParameterMode.Variadic;
 
     public bool IsOutput => Mode is ParameterMode.Out or ParameterMode.InOut or ParameterMode.Table;

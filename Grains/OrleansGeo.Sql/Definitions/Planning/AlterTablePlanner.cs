@@ -40,6 +40,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 steps.FinishRewrite();
             }
 
+            var before = _table.Spec;
             foreach (var action in all.FindAll(action => PassOf(action) == pass))
             {
                 steps.Plan.Offset = action.Offset;
@@ -52,9 +53,13 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                     all.AddRange(add.Constraints.Select(static one => new TableAction.AddConstraint(one) { Offset = one.Offset }));
                 }
             }
+
+            if (pass == Pass.Type && all.Exists(static action => action is TableAction.SetType))
+            {
+                steps.FollowTypes(before);
+            }
         }
 
-        RequireEnums();
         steps.Finish();
         FinishSequences(actions);
     }
@@ -142,28 +147,8 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         }
     }
 
-    // The catalog tests the conditions of triggers, some of which CASCADE may still drop.
-    private void RequireEnums()
-    {
-        var table = _table.Spec;
-        var expressions = table.Checks.Select(static check => (string?)check.Expression)
-            .Concat(table.Columns.Select(static column => column.GeneratedAs))
-            .Concat(table.Indexes.SelectMany(static index => index.Columns.Select(IndexExpressions.TextOf).Append(index.Predicate)));
-        if (TypeRecords.FindLostEnum(steps.Before.Spec.Columns, table.Columns, expressions) is { } change)
-        {
-            throw SqlException.Unsupported(change, steps.Plan.Offset);
-        }
-    }
-
     private void FinishSequences(ImmutableArray<TableAction> actions)
     {
-        // A rewrite would leave the new column null, without the test that the table is empty.
-        if (steps.Rewrite.IsNeeded && actions.OfType<TableAction.AddColumn>()
-            .FirstOrDefault(static add => add.Column.Default?.Syntax is CallSyntax { Name: "nextval" }) is { } numbered)
-        {
-            throw SqlException.Unsupported("a new column with nextval in a statement that rewrites rows", numbered.Offset);
-        }
-
         foreach (var drop in actions.OfType<TableAction.DropColumn>())
         {
             Sequences.DropOwned(steps.Before.Spec.Columns.Where(one => one.Name == drop.Column.Text), drop.Cascades);

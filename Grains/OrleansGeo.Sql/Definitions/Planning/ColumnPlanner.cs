@@ -32,16 +32,9 @@ internal sealed class ColumnPlanner(TableSteps steps)
             return true;
         }
 
-        if (SequenceObjects.NameIn(column) is not null)
-        {
-            AddToEmptyTable(column, SqlException.Unsupported("a new column with nextval in a table that has rows", name.Offset));
-            return true;
-        }
-
-        var types = TypeResolution.In(_table.Catalog);
-        var value = column.Sequence is not null || column.DefaultFunction is null ? null : _table.ForExistingRows(
-            SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context, types), name.Offset);
-        var isGenerated = column.Sequence is not null || value is { IsVolatile: true } || !DomainColumns.FitsExistingRows(column);
+        var value = column.DefaultFunction is null ? null : RowDefaults.Bind(column);
+        var isGenerated = column.Sequence is not null || value is { IsVolatile: true } || RowDefaults.NeedsSql(column)
+            || !DomainColumns.FitsExistingRows(column);
         if (isGenerated)
         {
             steps.AddColumn(column);
@@ -112,28 +105,8 @@ internal sealed class ColumnPlanner(TableSteps steps)
     // The store would compute the value of the existing rows in UTC.
     private void AddWithValueOfSession(ColumnSpec column, Datum value)
     {
-        steps.AddColumn(column with { Default = value.IsNull ? null : value, DefaultFunction = null });
+        steps.AddColumn(column with { Default = value.IsNull ? null : value, DefaultFunction = null, Tree = null });
         steps.SetDefault(column);
-    }
-
-    // Each existing row would need a value of its own. The search for nulls shows that there is no such row.
-    private void AddToEmptyTable(ColumnSpec column, SqlException ifFilled)
-    {
-        steps.AddColumn(column with { Nullable = true, Sequence = null, DefaultFunction = null });
-        steps.ForbidNull(column.Name, ifFilled);
-        if (column.Sequence is not null)
-        {
-            steps.SetSequence(column.Name, column.Sequence);
-        }
-        else
-        {
-            steps.SetDefault(column with { Nullable = false });
-        }
-
-        if (column.Nullable)
-        {
-            steps.AllowNull(column.Name);
-        }
     }
 
     private void DropKeyWith(TableAction.DropColumn drop)
@@ -167,12 +140,17 @@ internal sealed class ColumnPlanner(TableSteps steps)
             column.Name, _table.FindColumn(name.Text) is null ? DefinitionNames.CheckedColumn(name) : throw _table.Exists(name));
     }
 
-    // The sequence of a serial column is its default.
+    // A serial that had its own sequence before the statement is detached by now.
     private void SetDefault(ColumnSpec column, TableAction.SetDefault set)
     {
         if (column.GeneratedAs is not null)
         {
             throw new SqlException(SqlStates.SyntaxError, $"column \"{column.Name}\" is a generated column", set.Column.Offset);
+        }
+
+        if (column.Sequence is not null && new SerialSequences(_table.Catalog, _table.Context).KeepsDefault(_table.Spec, set))
+        {
+            return;
         }
 
         var changed = ColumnSpecs.WithDefault(column, set.Value, _table) with { Sequence = null };
@@ -182,7 +160,8 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
 
         // The same name may mean another sequence by now.
-        if (changed.Default != column.Default || changed.DefaultFunction != column.DefaultFunction || column.UsedSequence is not null)
+        if (changed.Default != column.Default || changed.DefaultFunction != column.DefaultFunction || changed.Tree != column.Tree
+            || column.UsedSequence is not null)
         {
             Ordinary(set.Column, "changing the default of");
             steps.SetDefault(changed);
@@ -206,7 +185,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 steps.SetSequence(column.Name, column.Nullable ? throw Wrong(add.Column, "must be NOT NULL before identity can be added")
                     : column is { Sequence: null, Default: null, DefaultFunction: null, GeneratedAs: null } ? sequence
                     : throw Wrong(add.Column, "already has a default or an identity"));
-                NameSequence(column, name);
+                NameSequence(column, name ?? FreeNameOf(column, add.Column));
                 break;
             case TableAction.SetGenerated set:
                 steps.SetSequence(set.Column.Text, _table.ColumnOf(set.Column) is var identity && IsIdentity(identity)
@@ -229,6 +208,11 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private Identifier? OtherNameOf(IdentitySyntax identity, ColumnSpec column) =>
         identity.Name is { } given && given.Name.Text != SerialNames.Of(_table.Spec, column)
         && (given.Schema is not { } schema || schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name)) ? given.Name : null;
+
+    // The column may still own the sequence that it had as a serial.
+    private Identifier? FreeNameOf(ColumnSpec column, Identifier place) => _table.HasRelation(SerialNames.Of(_table.Spec, column))
+        ? place with { Text = SerialNames.Of(_table.Spec, _table.WithFreeSequenceName(column)) }
+        : null;
 
     private void NameSequence(ColumnSpec column, Identifier? name)
     {

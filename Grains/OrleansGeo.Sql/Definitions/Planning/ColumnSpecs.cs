@@ -74,43 +74,53 @@ internal static class ColumnSpecs
                 collation.Offset, () => type with { Sql = CollationRules.Declare(type.Sql, CollationResolution.Find(collation, catalog)) });
     }
 
-    /// <summary>Returns a column with another default, or with none. A constant is stored as its value, and all else as text.</summary>
+    /// <summary>Returns a column with another default, or with none.</summary>
     public static ColumnSpec WithDefault(ColumnSpec column, WrittenExpression? written, TableDraft table)
     {
-        column = column with { Default = null, DefaultFunction = null, UsedSequence = null };
-        if (written is null)
-        {
-            return column;
-        }
-
-        var (type, context) = (RowLayout.TypeOf(column), table.Context);
-        if (SequenceSpecs.DefaultOf(written.Syntax, type.Sql, table.Catalog) is { } next)
-        {
-            return column with { DefaultFunction = next };
-        }
-
-        var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context, TypeResolution.In(table.Catalog));
-        StoredExpression.CheckSize(written, bound);
-
-        // A cast such as that from date to timestamptz takes the zone of the session that inserts.
-        var (isImmutable, usesSettings) = (IsImmutable(bound), bound.Contains(static node => TimeUses.Of(node) != TimeUse.None));
-        written = isImmutable && !usesSettings ? written : StoredTypeNames.Qualify(written, table.Catalog, [type.Sql]);
-        return bound is Call { Function.Name: "gen_random_uuid" } ? column with { DefaultFunction = ColumnSpec.RandomUuid }
-            : !isImmutable && context.Times.Changed == TimeUse.None ? column with { DefaultFunction = written.Text }
-            : !isImmutable || usesSettings ? column with
-            {
-                DefaultFunction = StoredLiterals.Fix(
-                    written, bound, context, (syntax, other) => SchemaExpressions.BindDefault(syntax, type.Sql, other)),
-            }
-            : ValueOf(bound, type, written.Syntax.Offset, context) is { IsNull: false } value ? column with { Default = value }
-            : column with { DefaultFunction = type.WithDomain.Domain is null ? null : "NULL" };
+        var bound = written is null ? null : table.Binder.Bind(written, ExpressionPlace.OfDefault(RowLayout.TypeOf(column).Sql));
+        return At(written?.Syntax.Offset ?? 0, () => WithDefault(column, bound, written?.Text ?? "", table));
     }
 
-    public static bool IsImmutable(Expression expression) =>
-        !expression.Contains(static node => node.OwnVolatility != Volatility.Immutable);
+    /// <summary>Does the same for a tree without the cast to the type of the column. A constant is also stored as its value.</summary>
+    /// <param name="column">The column.</param>
+    /// <param name="bound">The tree, or null.</param>
+    /// <param name="text">The text that it was written as; empty if that is not known.</param>
+    /// <param name="table">The table.</param>
+    public static ColumnSpec WithDefault(ColumnSpec column, Expression? bound, string text, TableDraft table)
+    {
+        column = column with { Default = null, DefaultFunction = null, UsedSequence = null, Tree = null };
+        var type = RowLayout.TypeOf(column);
+        switch (bound)
+        {
+            case null:
+                return column;
+            case NextValue { Link: { Part: ObjectUse.Whole } sequence } when type.Sql.IsInteger:
+                return SequenceObjects.Using(column, sequence.Record, sequence.Name);
+            case Call { Function.Name: "gen_random_uuid" } when type.Sql.Kind == TypeKind.Uuid:
+                return column with { DefaultFunction = ColumnSpec.RandomUuid };
+        }
+
+        // A cast such as that from date to timestamptz takes the zone of the session that inserts.
+        var assigned = SchemaExpressions.Assign(bound, type.Sql);
+        var expression = new TableExpression(PlaceKind.Default, text, Tree: null, column);
+        if (!assigned.IsImmutable() || assigned.Contains(static node => TimeUses.Of(node) != TimeUse.None))
+        {
+            return column.With(expression.With(bound, table: null, table.Binder.StoresTrees));
+        }
+
+        if (ValueOf(assigned, type, offset: null, table.Context) is not { IsNull: false } value)
+        {
+            return column with { DefaultFunction = type.WithDomain.Domain is null ? null : TableExpression.NullDefault };
+        }
+
+        // The value may be rounded, and the column may get a wider type.
+        var isExact = bound is Constant constant && constant.Type.Format(constant.Value) == type.Sql.Format(type.ToSql(value, new()));
+        var tree = isExact || !table.Binder.StoresTrees ? null : expression.With(bound, table: null, storesTree: true).Tree;
+        return column with { Default = value, Tree = tree };
+    }
 
     /// <summary>Evaluates an expression without columns, which has the type.</summary>
-    public static Datum ValueOf(Expression expression, StoredType type, int offset, EvaluationContext context) => At(offset, () =>
+    public static Datum ValueOf(Expression expression, StoredType type, int? offset, EvaluationContext context) => At(offset, () =>
         context.EvaluateBounded(ExpressionCompiler.Compile(expression, static _ => -1), []) is { Bytes: <= DefaultBytesMax } value
             ? type.Store(value)
             : throw new SqlException(SqlStates.LimitExceeded, $"a value in a definition may take {DefaultBytesMax} bytes of memory"));
@@ -171,15 +181,15 @@ internal static class ColumnSpecs
         _ => null,
     };
 
-    private static T At<T>(int offset, Func<T> work)
+    private static T At<T>(int? offset, Func<T> work)
     {
         try
         {
             return work();
         }
-        catch (SqlException error)
+        catch (SqlException error) when (offset is { } place)
         {
-            throw error.At(offset);
+            throw error.At(place);
         }
     }
 }

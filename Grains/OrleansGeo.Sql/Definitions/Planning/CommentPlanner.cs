@@ -22,9 +22,15 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
             : new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
     }
 
-    private TableInfo SequenceOf(TableSyntax name) => catalog.FindSerial(name) is not null
-        ? throw SqlException.Unsupported("a comment on the sequence of a serial or identity column", name.Offset)
-        : catalog.FindSequence(name) ?? throw catalog.Missing(name);
+    private TableInfo SequenceOf(TableSyntax name)
+    {
+        if (catalog.FindSerial(name) is not null)
+        {
+            throw SqlException.Unsupported("a comment on the sequence of an identity column", name.Offset);
+        }
+
+        return catalog.FindSequence(name) ?? throw catalog.Missing(name);
+    }
 
     private DefinitionStep.Comment OfIndex(TableSyntax name)
     {

@@ -19,6 +19,9 @@ internal sealed class ConstraintPlanner(TableSteps steps)
                 steps.FreeConstraintName(ForeignKeySpecs.Add(_table, reference).Name);
                 ForeignKeySteps.Add(steps, _table.Spec.ForeignKeys[^1]);
                 break;
+            case IndexSyntax { Existing: { } index }:
+                AddUsingIndex(index, constraint.Name ?? index);
+                break;
             case IndexSyntax { Form: IndexForm.PrimaryKey } key:
                 new KeyPlanner(steps).Add(key);
                 break;
@@ -109,6 +112,37 @@ internal sealed class ConstraintPlanner(TableSteps steps)
         {
             steps.NamePrimaryKey(_table.FreeIndexName(name, IndexRole.PrimaryKey));
         }
+    }
+
+    private void AddUsingIndex(Identifier given, Identifier name)
+    {
+        var index = _table.Spec.Indexes.FirstOrDefault(one => one.Name == given.Text);
+        if (index is null)
+        {
+            throw new SqlException(SqlStates.UndefinedObject, $"index \"{given.Text}\" does not exist", given.Offset);
+        }
+
+        if (index.Role != IndexRole.Index || _table.Catalog.HasUnreliableIndex(QualifiedNames.Beside(_table.Spec.Name, index.Name)))
+        {
+            throw new SqlException(
+                SqlStates.WrongObjectState, $"index \"{index.Name}\" is not complete, or already belongs to a constraint", given.Offset);
+        }
+
+        if (!index.Unique || index.IsComputed || index.Orders.Any(static one => one != default) || index.Columns.Any(IndexSpec.IsLower))
+        {
+            throw new SqlException(
+                SqlStates.WrongObjectType, $"index \"{index.Name}\" must be unique, and have no expression, condition or order",
+                given.Offset);
+        }
+
+        var next = index with
+        {
+            Name = name.Text == index.Name ? _table.FreeConstraintName(name) : _table.FreeIndexName(name, IndexRole.Unique),
+            Role = IndexRole.Unique,
+        };
+        steps.FreeConstraintName(next.Name);
+        steps.Plan.Add(new DefinitionStep.OnIndex(new(_table.Name, index.Name, next.Name)));
+        _table.Spec = _table.Spec with { Indexes = _table.Spec.Indexes.Replace(index, next) };
     }
 
     private bool IsCheck(string name) => _table.Spec.Checks.Any(check => check.Name == name);

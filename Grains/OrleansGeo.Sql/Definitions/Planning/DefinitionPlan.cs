@@ -25,8 +25,14 @@ internal sealed class DefinitionPlan
     /// <summary>The settings with which a rewrite computes its rows.</summary>
     public TimeSettings Times { get; init; } = SessionTimes.Default;
 
+    /// <summary>The session in which functions are called for the existing rows; null for a request of REST.</summary>
+    public SqlConnection? Connection { get; set; }
+
     /// <summary>The result of now() for the rows that it changes; null for the time at which it runs.</summary>
     public HlcTimestamp? Now { get; init; }
+
+    /// <summary>True if the steps only prepare the statement, which must be planned again after them.</summary>
+    public bool IsPreparation { get; set; }
 
     /// <summary>True if it rewrites the rows wherever a new type may round a value.</summary>
     public bool PrefersRewrite { get; init; }
@@ -75,7 +81,7 @@ internal abstract record DefinitionStep
     /// <summary>The existing table that it changes; null if there is none.</summary>
     public TableRef? Table => (Request as TableRequest<TableInfo>)?.Table ?? (Request as TableRequest<OperationInfo>)?.Table
         ?? (Request as TableReplacement)?.Table ?? (Request as CommentChange)?.Table ?? (Request as SequenceChange)?.Table
-        ?? (Request as ForeignKeyChange)?.Table ?? (Request as DefinitionChange)?.Table;
+        ?? (Request as ForeignKeyChange)?.Table ?? (Request as DefinitionChange)?.Table ?? (Request as IndexChange)?.Table;
 
     /// <summary>True if a draft can make the change. Those of databases and of placement move data, which no rollback undoes.</summary>
     public bool FitsDraft => this is not OnDatabase && Request is not (ChangeDatabase or MoveTable);
@@ -115,6 +121,14 @@ internal abstract record DefinitionStep
         public override object Request => Change;
 
         public override AuditName Audited => new("setComment", $"{Change.Table.Database}/{Change.Table.Table}");
+    }
+
+    /// <summary>Makes an index a constraint. Only a draft can do that.</summary>
+    public sealed record OnIndex(IndexChange Change) : DefinitionStep
+    {
+        public override object Request => Change;
+
+        public override AuditName Audited => new("changeIndex", $"{Change.Table.Database}/{Change.Table.Table}/{Change.Index}");
     }
 
     /// <summary>Changes when a foreign key is checked. Only a draft can do that.</summary>

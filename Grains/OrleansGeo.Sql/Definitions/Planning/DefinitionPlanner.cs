@@ -25,10 +25,15 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         else
         {
             var catalog = new DefinitionCatalog(database!.Spec, view) { Version = version, Connection = connection };
+            plan.Connection = connection;
             context.RefusesDefaultCase = catalog.HasAsciiCase;
             context.HasRoutine = (schema, name) => RoutineBinder.Find(new(schema, name), catalog.ForQueries(), catalog.Path).Any();
-            new DefinitionPlanner(catalog, context, plan).Add(statement);
-            new DependentDrops(catalog, context, plan).Add();
+            plan.IsPreparation = new SerialSequences(catalog, context).TryDetach(statement, plan);
+            if (!plan.IsPreparation)
+            {
+                new DefinitionPlanner(catalog, context, plan).Add(statement);
+                new DependentDrops(catalog, context, plan).Add();
+            }
         }
 
         plan.WithRewrite = plan.MayRound

@@ -18,7 +18,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 {
     private readonly HashSet<(long Record, int Part)> _dropped = [.. plan.Drops.Select(static one => (one.Record.Identity, one.Part))];
 
-    // The columns, routines and triggers that go, by the stored names of their records.
+    // The parts that go, by the stored names of their records.
     private readonly SortedDictionary<string, SortedSet<(UserKind Kind, int Id)>> _parts = new(StringComparer.Ordinal);
 
     public void Add()
@@ -41,8 +41,9 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
         foreach (var (name, parts) in _parts)
         {
-            Redefine(catalog.InfoOf(name), [.. parts.Where(static part => part.Kind != UserKind.Column)]);
-            DropColumns(catalog.InfoOf(name), [.. parts.Where(static part => part.Kind == UserKind.Column).Select(static part => part.Id)]);
+            var byPlanner = parts.ToLookup(static part => part.Kind is UserKind.Record or UserKind.Routine or UserKind.Trigger);
+            Redefine(catalog.InfoOf(name), [.. byPlanner[true]]);
+            DropParts(catalog.InfoOf(name), [.. byPlanner[false]]);
         }
 
         var foreign = plan.Drops.Select(static drop => drop.Record).Where(record =>
@@ -70,23 +71,29 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
     private void Cascade(ObjectDrop drop, TableInfo user, ObjectUse use)
     {
-        var mayHaveUsers = use.User is not (UserKind.Trigger or UserKind.Index);
+        // An index has no id in a use, so its position stands for it.
+        var mayHaveUsers = use.User is UserKind.Record or UserKind.Column or UserKind.Routine;
+        int[] ids = use.User == UserKind.Index
+            ? [.. ObjectUses.IndexesWith(user, use).Select(index => user.Spec.Indexes.IndexOf(index))]
+            : [use.UserId];
         if (_dropped.Contains((user.Identity, ObjectUse.Whole)) || (mayHaveUsers && !_dropped.Add((user.Identity, use.UserId)))
-            || !PartsOf(user).Add((use.User, use.UserId)))
+            || (use.User == UserKind.Default && _dropped.Contains((user.Identity, use.UserId)))
+            || ids.All(id => PartsOf(user).Contains((use.User, id))))
         {
             return;
         }
 
+        PartsOf(user).UnionWith(ids.Select(id => (use.User, id)));
         var name = ObjectUses.DescribeUser(user, use);
-        if (drop.Cascades && use.User == UserKind.Index)
+        if (!drop.Cascades)
         {
-            throw SqlException.Unsupported($"CASCADE from a function to the {name}, which must be dropped first,", plan.Offset);
+            throw new SqlException(
+                SqlStates.DependentObjects,
+                $"cannot drop {ObjectUses.Describe(drop.Record, drop.Part)} because {name} depends on it; use CASCADE to drop that too",
+                plan.Offset);
         }
 
-        plan.Notices.Add(drop.Cascades ? $"drop cascades to {name}" : throw new SqlException(
-            SqlStates.DependentObjects,
-            $"cannot drop {ObjectUses.Describe(drop.Record, drop.Part)} because {name} depends on it; use CASCADE to drop that too",
-            plan.Offset));
+        plan.Notices.Add($"drop cascades to {name}");
         if (mayHaveUsers)
         {
             plan.Drops.Add(new(user, Cascades: true, use.UserId));
@@ -112,20 +119,39 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
     }
 
     // A rewrite replaces all steps of its plan, so each table gets its own.
-    private void DropColumns(TableInfo table, List<int> columns)
+    private void DropParts(TableInfo table, List<(UserKind Kind, int Id)> parts)
     {
-        if (columns.Count == 0)
+        if (parts.Count == 0)
         {
             return;
         }
 
         var own = new DefinitionPlan { Offset = plan.Offset, Times = plan.Times };
         own.DroppedKeys.UnionWith(plan.DroppedKeys);
-        var names = columns.Select(id => new Identifier(table.Spec.Columns[table.ColumnIds.IndexOf(id)].Name, IsQuoted: true, plan.Offset));
-        new AlterTablePlanner(new(new(catalog, table.Spec, context), own))
-            .Add([.. names.Select(static name => new TableAction.DropColumn(IfExists: false, name, Cascades: true))]);
+        var steps = new TableSteps(new(catalog, table.Spec, context), own);
+        foreach (var (_, position) in parts.Where(static part => part.Kind == UserKind.Index))
+        {
+            steps.DropIndex(table.Spec.Indexes[position].Name, cascades: true);
+        }
+
+        // A column takes its checks and its default with it, so the columns come last.
+        var others = parts.Where(static part => part.Kind != UserKind.Index).OrderByDescending(static part => part.Kind);
+        new AlterTablePlanner(steps).Add([.. others.Select(part => DropOf(table, part.Kind, part.Id))]);
         plan.Steps.AddRange(own.Steps);
         plan.Notices.AddRange(own.Notices);
         plan.DroppedKeys.UnionWith(own.DroppedKeys);
+    }
+
+    private TableAction DropOf(TableInfo table, UserKind kind, int id)
+    {
+        var name = new Identifier(
+            kind == UserKind.Check ? ObjectUses.CheckOf(table, id).Name : table.Spec.Columns[table.ColumnIds.IndexOf(id)].Name,
+            IsQuoted: true, plan.Offset);
+        return kind switch
+        {
+            UserKind.Check => new TableAction.DropConstraint(IfExists: false, name, Cascades: true),
+            UserKind.Default => new TableAction.SetDefault(name, Value: null),
+            _ => new TableAction.DropColumn(IfExists: false, name, Cascades: true),
+        };
     }
 }

@@ -15,13 +15,7 @@ internal static class GeneratedColumnSteps
         }
 
         var column = table.ColumnOf(definition.Name);
-        StoredExpression.RefuseSubqueries(written.Text, "column generation expression", written.Syntax.Offset);
-        written = StoredTypeNames.Qualify(written, table);
-        var bound = Bind(written.Syntax, table.Context);
-        StoredExpression.CheckSize(written, bound);
-        table.SetColumn(column with { GeneratedAs = StoredLiterals.Fix(written, bound, table.Context, Bind) });
-
-        Expression Bind(ExpressionSyntax syntax, EvaluationContext context) => GeneratedColumns.Bind(syntax, column, table.Spec, context);
+        table.SetColumn(column.With(table.Binder.Store(written, PlaceKind.Generated, table.Spec, column).Stored));
     }
 
     /// <summary>Adds a generated column. The rewrite computes it for the existing rows, as every write does.</summary>
@@ -47,7 +41,7 @@ internal static class GeneratedColumnSteps
             return;
         }
 
-        steps.Table.SetColumn(column with { GeneratedAs = null });
+        steps.Table.SetColumn(Ordinary(column));
 
         // Such a step replaces the definition from before the statement. So it comes first, and there is only one.
         var (all, spec) = (steps.Plan.Steps, steps.Before.Spec);
@@ -57,7 +51,7 @@ internal static class GeneratedColumnSteps
             all.RemoveAt(0);
         }
 
-        spec = spec with { Columns = [.. spec.Columns.Select(one => one.Name == column.Name ? one with { GeneratedAs = null } : one)] };
+        spec = spec with { Columns = [.. spec.Columns.Select(one => one.Name == column.Name ? Ordinary(one) : one)] };
         all.Insert(0, new DefinitionStep.OnDefinition(new(steps.Before, spec), "dropExpression") { Offset = offset });
     }
 
@@ -96,11 +90,13 @@ internal static class GeneratedColumnSteps
         }
 
         // PostgreSQL converts the stored values, and here they are computed again.
-        if (GeneratedColumns.Bind(column, table.Spec).Bound is Cast { Type: var from } && !RoundAlike(from, to))
+        if (GeneratedColumns.Bind(column, table.Spec) is Cast { Type: var from } && !RoundAlike(from, to))
         {
             throw SqlException.Unsupported("a new type that rounds the expression of a generated column in another way", offset);
         }
     }
+
+    private static ColumnSpec Ordinary(ColumnSpec column) => column with { GeneratedAs = null, Tree = null };
 
     private static bool RoundAlike(SqlType from, SqlType to) => from == to || (from.IsInteger && to.IsInteger)
         || (from.IsString && from.SharesBehaviorWith(to))

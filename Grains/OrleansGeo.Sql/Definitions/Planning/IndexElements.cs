@@ -4,17 +4,17 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Checks the parts and the predicate of a new index, and returns them as the catalog stores them.</summary>
-/// <param name="table">The table.</param>
-/// <param name="written">The context in which their literals are read.</param>
-internal sealed class IndexElements(TableDraft table, EvaluationContext written)
+internal sealed class IndexElements(TableDraft table)
 {
-    private readonly List<ObjectUse> _functions = [];
+    private readonly DefinitionBinder _binder = new(table.Catalog, table.Context);
+    private readonly Dictionary<string, TableExpression> _expressions = new(StringComparer.Ordinal);
 
-    // A call gives its name to its element, also if it was replaced.
-    private readonly Dictionary<string, string> _callNames = new(StringComparer.Ordinal);
+    // The text as it was written gives its name to its element, also if its call was replaced.
+    private readonly Dictionary<string, string> _written = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the <see cref="IndexSpec.Functions"/> of the parts and the predicate so far.</summary>
-    public ImmutableArray<ObjectUse> ListFunctions() => [.. _functions.Distinct()];
+    /// <summary>Returns the name that a part of a stored index gives to its column of that index.</summary>
+    public static string NameOf(string element, TableSpec table) =>
+        IndexExpressions.TextOf(element) is { } text ? NameOfText(text, table) : IndexSpec.ColumnOf(element);
 
     /// <summary>Returns the element of <see cref="IndexSpec.Columns"/> for a part.</summary>
     public string ElementOf(IndexColumnSyntax part)
@@ -30,24 +30,38 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
                 : IndexSpec.ElementOf(column.Name);
         }
 
-        var (text, bound) = Store(expression, isPredicate: false);
+        var (stored, bound) = _binder.Store(expression, PlaceKind.IndexPart, table.Spec);
         CheckCollation(part, bound.Type);
         CheckClass(part, bound.Type);
-        var element = ShortFormOf(bound) ?? IndexSpec.Expression(text);
-        if (expression.Syntax is CallSyntax { IsBuiltIn: false } call)
+        var element = ShortFormOf(bound) ?? IndexSpec.Expression(stored.Text);
+        if (bound is not ColumnRef)
         {
-            _callNames[element] = call.RoutineName.Name;
+            (_expressions[element], _written[element]) = (stored, expression.Text);
         }
-
         return element;
     }
 
-    /// <summary>Returns the name that a part gives to its column of the index.</summary>
+    /// <summary>Does the same for a result of <see cref="ElementOf"/>.</summary>
     public string NameOf(string element) =>
-        _callNames.GetValueOrDefault(element) ?? IndexExpressions.BindPart(element, table.Spec)?.Name ?? IndexSpec.ColumnOf(element);
+        _written.TryGetValue(element, out var text) ? NameOfText(text, table.Spec) : IndexSpec.ColumnOf(element);
 
-    /// <summary>Returns the text of a predicate; null without one.</summary>
-    public string? PredicateOf(IndexSyntax index) => index.Predicate is { } predicate ? Store(predicate, isPredicate: true).Text : null;
+    /// <summary>Completes an index whose parts are results of <see cref="ElementOf"/>.</summary>
+    public IndexSpec WithExpressions(IndexSpec index, WrittenExpression? predicate)
+    {
+        List<TableExpression> all = [.. index.Columns.Where(IndexSpec.IsExpression).Select(element => _expressions[element])];
+        if (predicate is not null)
+        {
+            all.Add(_binder.Store(predicate, PlaceKind.IndexPredicate, table.Spec).Stored);
+        }
+
+        return index.With(all, table.Spec) with
+        {
+            Functions = [.. _binder.Functions.Select(static one => new ObjectUse(one.Record, one.Part, UserKind.Index)).Distinct()],
+        };
+    }
+
+    private static string NameOfText(string text, TableSpec table) =>
+        SchemaExpressions.NameOfIndexPart(text, [.. table.Columns.Select(static column => column.Name)]);
 
     // Entries have the order of "C" whenever the collation of their column is deterministic.
     private static bool Fits(SqlType own, SqlType indexed) =>
@@ -69,34 +83,11 @@ internal sealed class IndexElements(TableDraft table, EvaluationContext written)
         }
     }
 
-    private (string Text, Expression Bound) Store(WrittenExpression expression, bool isPredicate)
-    {
-        StoredExpression.RefuseSubqueries(expression.Text, isPredicate ? "index predicate" : "index expression", expression.Syntax.Offset);
-        expression = StoredTypeNames.Qualify(InlineCalls(expression), table);
-        var bound = Bind(expression.Syntax, written);
-        StoredExpression.CheckSize(expression, bound);
-        var text = written.Times.Changed == TimeUse.None ? expression.Text : StoredLiterals.Fix(expression, bound, written, Bind);
-        return (text, bound);
-
-        Expression Bind(ExpressionSyntax syntax, EvaluationContext context) => SchemaExpressions.BindIndexed(
-            syntax, isPredicate, table.Spec.Name, RowExpression.ColumnsOf(table.Spec), new(catalog: null, [], context));
-    }
-
-    private WrittenExpression InlineCalls(WrittenExpression expression)
-    {
-        var catalog = table.Catalog.ForQueries();
-        var calls = new IndexedCalls(table.Spec.Name, RowExpression.ColumnsOf(table.Spec), catalog, written);
-        expression = calls.Inline(expression);
-        _functions.AddRange(calls.Routines.Select(one =>
-            new ObjectUse(catalog.RecordOfRoutines(one.Schema, one.Syntax.Name)!.Identity, one.Id, UserKind.Index)));
-        return expression;
-    }
-
     // The store has elements of its own for these expressions, which REST can scan.
     private string? ShortFormOf(Expression bound) => bound switch
     {
         ColumnRef column => IndexSpec.ElementOf(table.Spec.Columns[column.Column].Name),
-        Call { Function.Name: "lower", Type.Collation: null, Arguments: [var text] }
+        Call { Function.Name: "lower", Type.Collation: null, Arguments: [{ Type.Collation: null } text] }
             when (text is Cast { Type.Kind: TypeKind.Text, Operand: var operand } ? operand : text)
                 is ColumnRef { Type: { IsString: true, Collation: null }, Column: var position } =>
             IndexSpec.LowerCase(table.Spec.Columns[position].Name),

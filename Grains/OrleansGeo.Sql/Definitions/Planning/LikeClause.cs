@@ -15,7 +15,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 
     /// <summary>The primary key that the new table gets, or null.</summary>
     public IndexSyntax? Key => Has(LikeParts.Indexes) && PrimaryKeys.ColumnsOf(Spec) is [_, ..] columns
-        ? SyntaxOf(new("", IndexSpec.ElementsOf(columns)) { Role = IndexRole.PrimaryKey }) : null;
+        ? new(Name: null, IndexForm.PrimaryKey, [.. columns.Select(one => new IndexColumnSyntax(NameOf(one), false, false))], Offset)
+        : null;
 
     private TableSpec Spec => _source.Spec;
 
@@ -35,14 +36,14 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
     {
         foreach (var check in Has(LikeParts.Constraints) ? Spec.Checks : [])
         {
-            table.AddStoredCheck(new(new(check.Name, IsQuoted: true, Offset), Written(check.Expression), Offset));
+            table.AddCheck(check with { Comment = null }, Offset);
             SetComment(new(CommentTarget.Constraint, check.Name, check.Comment));
         }
 
         var indexes = Spec.Indexes.Where((_, i) => Has(LikeParts.Indexes) && _source.IndexStates[i].Phase == IndexPhase.Ready);
         foreach (var index in indexes.Where(static one => !PrimaryKeys.IsAdded(one)))
         {
-            table.AddIndex(table.StoredIndexOf(SyntaxOf(index)) with { Functions = index.Functions }, Offset);
+            table.AddIndex(CopyOf(index), Offset);
             SetComment(new(CommentTarget.Index, table.Spec.Indexes[^1].Name, index.Comment));
         }
 
@@ -51,8 +52,6 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             SetComment(new(CommentTarget.KeyIndex, "", Spec.KeyIndexComment));
         }
     }
-
-    private static WrittenExpression Written(string text) => new(SchemaExpressions.Parse(text), text);
 
     private bool Has(LikeParts part) => like.Parts.HasFlag(part);
 
@@ -67,14 +66,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             throw SqlException.Unsupported($"LIKE … INCLUDING GENERATED with the computed region column \"{column.Name}\"", Offset);
         }
 
-        // In PostgreSQL, both tables would take their values from one sequence.
         var isSerial = column.Sequence?.Kind == SequenceKind.Serial;
-        if (isSerial && Has(LikeParts.Defaults))
-        {
-            throw SqlException.Unsupported($"LIKE … INCLUDING DEFAULTS with the serial column \"{column.Name}\"", Offset);
-        }
-
-        return new(column.Name, column.Type, column.Nullable && byRow is null && !_source.IsKey(column.Name))
+        var copy = new ColumnSpec(column.Name, column.Type, column.Nullable && byRow is null && !_source.IsKey(column.Name))
         {
             Default = Has(LikeParts.Defaults) ? column.Default : null,
             DefaultFunction = Has(LikeParts.Defaults) ? column.DefaultFunction : null,
@@ -82,36 +75,30 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             Sequence = Has(LikeParts.Identity) && !isSerial ? column.Sequence : null,
             Comment = Has(LikeParts.Comments) ? column.Comment : null,
             GeneratedAs = Has(LikeParts.Generated) ? column.GeneratedAs : null,
+            Tree = Has(column.GeneratedAs is null ? LikeParts.Defaults : LikeParts.Generated) ? column.Tree : null,
             SqlType = column.SqlType,
             Hidden = column.Hidden,
         };
+
+        // As in PostgreSQL, both tables take their values from one sequence.
+        return isSerial && Has(LikeParts.Defaults)
+            ? ColumnSpecs.WithDefault(copy, new NextValue(SerialLinks.To(_source, column.Name)), text: "", table)
+            : copy;
     }
 
-    private IndexSyntax SyntaxOf(IndexSpec index)
+    private IndexSpec CopyOf(IndexSpec index)
     {
-        var form = index.Role switch
+        foreach (var column in Spec.Columns.Where(column => index.Uses(column.Name)))
         {
-            IndexRole.PrimaryKey => IndexForm.PrimaryKey,
-            IndexRole.Unique => IndexForm.UniqueConstraint,
-            _ => index.Unique ? IndexForm.UniqueIndex : IndexForm.Index,
-        };
-        foreach (var input in index.Inputs)
-        {
-            NameOf(input);
+            NameOf(column.Name);
         }
 
-        var columns = index.Columns.Select((one, i) => new IndexColumnSyntax(
-            IndexSpec.IsExpression(one) ? new("", IsQuoted: true, Offset) : NameOf(IndexSpec.ColumnOf(one)),
-            index.OrderAt(i).IsDescending,
-            index.OrderAt(i).HasNullsFirst)
+        return index with
         {
-            Expression = IndexExpressions.TextOf(one) is { } text ? Written(text) : null,
-        });
-        return new(Name: null, form, [.. columns], Offset)
-        {
-            Included = [.. index.Storing.Select(NameOf)],
-            Predicate = index.Predicate is null ? null : Written(index.Predicate),
-            NullsNotDistinct = index.NullsNotDistinct,
+            Name = table.NewIndexName(index.Role, index.Columns.Select(one => IndexElements.NameOf(one, Spec)).Concat(index.Storing)),
+            Storing = [.. index.Storing.Except(table.Spec.PrimaryKey)],
+            Comment = null,
+            ConstraintComment = null,
         };
     }
 

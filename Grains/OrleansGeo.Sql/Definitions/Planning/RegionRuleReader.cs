@@ -67,10 +67,11 @@ internal sealed class RegionRuleReader(TableDraft table)
         Datum ValueOf(ExpressionSyntax constant)
         {
             var context = table.Context;
-            var equal = SchemaExpressions.BindCheck(
-                new OperatorSyntax("=", name, constant, constant.Offset), table.Spec.Name, [new(column.Name, type.Sql, true)], context);
-            var bound = SchemaExpressions.BindDefault(constant, type.Sql, context);
-            var value = ColumnSpecs.IsImmutable(bound) ? ColumnSpecs.ValueOf(bound, type, constant.Offset, context) : Datum.Null;
+            var equal = SchemaExpressions.Bind(
+                new OperatorSyntax("=", name, constant, constant.Offset),
+                new(PlaceKind.Check, table.Spec.Name, [new(column.Name, type.Sql, true)]), context);
+            var bound = SchemaExpressions.Bind(constant, ExpressionPlace.OfDefault(type.Sql), context);
+            var value = bound.IsImmutable() ? ColumnSpecs.ValueOf(bound, type, constant.Offset, context) : Datum.Null;
             return context.EvaluateBounded(ExpressionCompiler.Compile(equal, static _ => 0), [type.ToSql(value, context)]).IsTrue
                 ? value : throw SqlException.Unsupported("a value that the column cannot have, in a computed region,", constant.Offset);
         }

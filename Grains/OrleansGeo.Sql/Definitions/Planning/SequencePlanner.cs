@@ -9,6 +9,23 @@ namespace OrleansGeo.Sql;
 /// <summary>Plans the statements about sequences, and what other statements do to the sequences that their columns own.</summary>
 internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
 {
+    /// <summary>True if some options only give the sequence of a serial a wider type.</summary>
+    public static bool Widens(SequenceOptions options, ColumnSpec column) =>
+        options.Type is { } given && SchemaExpressions.TypeOf(given) is { IsInteger: true } type
+        && column.Sequence!.Kind == SequenceKind.Serial && type.Kind > SequenceCounter.TypeOf(column).Kind
+        && ChangesNothing(options, column with { SequenceType = type.Name });
+
+    /// <summary>True if some options only repeat the type and the limit of the sequence of a column.</summary>
+    public static bool ChangesNothing(SequenceOptions options, ColumnSpec column) =>
+        options == new SequenceOptions { Type = options.Type, Max = options.Max }
+        && (options.Max is null || options.Max.Value == SequenceCounter.BoundsOf(column).Max)
+        && (options.Type is null || SchemaExpressions.TypeOf(options.Type) == SequenceCounter.TypeOf(column));
+
+    /// <summary>True if some options only give the sequence of a serial to the column that has it.</summary>
+    public static bool KeepsOwner(SequenceOptions options, TableSpec table, ColumnSpec column, DefinitionCatalog catalog) =>
+        options.Owner is ({ } name, { } owner) && options == new SequenceOptions { Owner = options.Owner }
+        && column.Sequence!.Kind == SequenceKind.Serial && catalog.Resolve(name) == table.Name && owner.Text == column.Name;
+
     public void Add(SequenceStatement statement)
     {
         switch (statement)
@@ -25,10 +42,11 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                     : new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
                 break;
             case AlterSequenceStatement { NewSchema: null } alter
-                when catalog.FindSerial(alter.Name) is var (_, column) && ChangesNothing(alter.Options, column):
+                when catalog.FindSerial(alter.Name) is var (table, column)
+                    && (ChangesNothing(alter.Options, column) || KeepsOwner(alter.Options, table, column, catalog)):
                 break;
             case AlterSequenceStatement { NewSchema: null, Options.Type: { } type } alter
-                when catalog.FindSerial(alter.Name) is var (table, column) && Widens(alter.Options, SchemaExpressions.TypeOf(type), column):
+                when catalog.FindSerial(alter.Name) is var (table, column) && Widens(alter.Options, column):
                 Add(new SequenceChange.WidenSerial(new(catalog.Database.Name, table.Name), column, SchemaExpressions.TypeOf(type).Name));
                 break;
             case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
@@ -68,15 +86,6 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             Rename(sequence, QualifiedNames.Join(schema.Text, QualifiedNames.LocalOf(sequence.Spec.Name)), schema.Offset);
         }
     }
-
-    private static bool Widens(SequenceOptions options, SqlType type, ColumnSpec column) =>
-        column.Sequence!.Kind == SequenceKind.Serial && type.IsInteger && type.Kind > SequenceCounter.TypeOf(column).Kind
-        && ChangesNothing(options, column with { SequenceType = type.Name });
-
-    private static bool ChangesNothing(SequenceOptions options, ColumnSpec column) =>
-        options == new SequenceOptions { Type = options.Type, Max = options.Max }
-        && (options.Max is null || options.Max.Value == SequenceCounter.BoundsOf(column).Max)
-        && (options.Type is null || SchemaExpressions.TypeOf(options.Type) == SequenceCounter.TypeOf(column));
 
     private void Add(SequenceChange change) => plan.Add(new DefinitionStep.OnSequence(change));
 
@@ -165,7 +174,9 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     {
         if (alter.Options.Restart is not { } restart || alter.Options != new SequenceOptions { Restart = restart })
         {
-            throw SqlException.Unsupported("such a change of the sequence of a serial or identity column", alter.Offset);
+            throw SqlException.Unsupported(alter.NewSchema is null
+                ? "such a change of the sequence of an identity column"
+                : "moving an owned sequence to another schema", alter.Offset);
         }
 
         var value = restart.Value ?? column.Sequence!.Start;
@@ -181,11 +192,9 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         {
             if (catalog.FindSerial(name) is var (_, column))
             {
-                throw drop.Cascades && column.Sequence!.Kind == SequenceKind.Serial
-                    ? SqlException.Unsupported("dropping the sequence of a serial column other than with DROP DEFAULT", name.Offset)
-                    : new SqlException(
-                        SqlStates.DependentObjects, $"cannot drop sequence {name.Name.Text} because column {column.Name} needs it",
-                        name.Offset);
+                throw new SqlException(
+                    SqlStates.DependentObjects, $"cannot drop sequence {name.Name.Text} because column {column.Name} needs it",
+                    name.Offset);
             }
 
             if (catalog.FindSequence(name) is { } sequence)

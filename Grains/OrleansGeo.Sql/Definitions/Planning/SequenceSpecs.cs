@@ -47,21 +47,4 @@ internal static class SequenceSpecs
                 SequenceRestart = restart,
             };
     }
-
-    /// <summary>Returns the stored form of a default that is a call of nextval; null for any other default.</summary>
-    public static string? DefaultOf(ExpressionSyntax value, SqlType type, DefinitionCatalog catalog)
-    {
-        if (value is not CallSyntax { Name: "nextval", Arguments: [var argument] }
-            || (argument is CastSyntax { Type: { Name: "regclass", IsArray: false } } cast ? cast.Operand : argument)
-                is not LiteralSyntax { Kind: LiteralKind.String } literal)
-        {
-            return null;
-        }
-
-        var name = RelationNames.Parse(literal.Text, literal.Offset);
-        var sequence = catalog.FindSerial(name) is null ? catalog.FindSequence(name) ?? throw catalog.Missing(name)
-            : throw SqlException.Unsupported("a default with the sequence of a serial or identity column", value.Offset);
-        return type.IsInteger ? SequenceObjects.DefaultOf(sequence.Spec.Name)
-            : throw SqlException.Unsupported($"nextval as the default of a column of the type {type.Name}", value.Offset);
-    }
 }

@@ -13,6 +13,8 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     public EvaluationContext Context => context;
 
+    public DefinitionBinder Binder => field ??= new(catalog, context);
+
     public TableRef Name => new(catalog.Database.Name, Spec.Name);
 
     /// <summary>The name without the schema.</summary>
@@ -59,87 +61,41 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public bool ComputesRegionFrom(string column) =>
         Spec.Locality is TableLocality.RegionalByRow { As: { } rule } && rule.Cases.Any(one => one.When.Any(test => test.Column == column));
 
-    /// <summary>Binds a condition. The id of each column is its position.</summary>
-    public Expression Bind(ExpressionSyntax condition, EvaluationContext other) => SchemaExpressions.BindCheck(
-        condition, Spec.Name, [.. Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))],
-        other);
-
-    /// <summary>Returns an expression that the rows of the table are to get. They are computed with the path of a new session.</summary>
-    public Expression ForExistingRows(Expression value, int offset) =>
-        catalog.Path.Key != SearchPath.Public.Key && value.Contains(SessionFunctions.ReadsPath)
-            ? throw SqlException.Unsupported("a value for existing rows that depends on the search path", offset)
-            : value;
-
-    /// <summary>Returns the names of the columns that a bound condition uses.</summary>
-    public List<string> ColumnsIn(Expression condition)
+    public CheckSpec AddCheck(CheckSyntax syntax)
     {
-        var positions = new SortedSet<int>();
-        Collect(condition);
-        return [.. positions.Select(position => Spec.Columns[position].Name)];
-
-        void Collect(Expression node)
-        {
-            if (node is ColumnRef column)
-            {
-                positions.Add(column.Column);
-            }
-
-            foreach (var child in node.Children)
-            {
-                Collect(child);
-            }
-        }
+        var (stored, bound) = Binder.Store(syntax.Condition, PlaceKind.Check, Spec);
+        string[] only = bound.ColumnIds() is [var position] ? [Spec.Columns[position].Name] : [];
+        var name = syntax.Name?.Text ?? DefinitionNames.Generated(LocalName, only, "check", HasConstraint);
+        return AddCheck(new CheckSpec(name, stored.Text) { Tree = stored.Tree }, syntax.Name?.Offset ?? syntax.Offset);
     }
 
-    public CheckSpec AddCheck(CheckSyntax syntax) => AddCheck(syntax, context);
-
-    /// <summary>Adds the check of another table. Its literals are in the form for the default settings.</summary>
-    public void AddStoredCheck(CheckSyntax syntax) => AddCheck(syntax, new());
-
-    private CheckSpec AddCheck(CheckSyntax syntax, EvaluationContext written)
+    public CheckSpec AddCheck(CheckSpec check, int offset)
     {
         if (Spec.Checks.Length == GeoLimits.ChecksMax)
         {
-            throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ChecksMax} checks", syntax.Offset);
+            throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ChecksMax} checks", offset);
         }
 
-        syntax = syntax with { Condition = StoredTypeNames.Qualify(syntax.Condition, this) };
-        var condition = Bind(syntax.Condition.Syntax, written);
-        StoredExpression.CheckSize(syntax.Condition, condition);
-        if (!ColumnSpecs.IsImmutable(condition))
-        {
-            throw SqlException.Unsupported("a check whose result can change while the row stays the same", syntax.Offset);
-        }
-
-        var name = syntax.Name is { } given ? FreeConstraintName(given)
-            : DefinitionNames.Generated(LocalName, ColumnsIn(condition) is [var only] ? [only] : [], "check", HasConstraint);
-        var text = written.Times.Changed == TimeUse.None ? syntax.Condition.Text
-            : StoredLiterals.Fix(syntax.Condition, condition, written, Bind);
-        var check = new CheckSpec(name, text);
+        FreeConstraintName(new(check.Name, IsQuoted: true, offset));
         Spec = Spec with { Checks = Spec.Checks.Add(check) };
         return check;
     }
 
     /// <summary>Returns an index or key with its name, without adding it.</summary>
-    public IndexSpec IndexOf(IndexSyntax syntax) => IndexOf(syntax, context);
-
-    /// <summary>Does the same for the index of another table. Its literals are in the form for the default settings.</summary>
-    public IndexSpec StoredIndexOf(IndexSyntax syntax) => IndexOf(syntax, new());
-
-    private IndexSpec IndexOf(IndexSyntax syntax, EvaluationContext written)
+    public IndexSpec IndexOf(IndexSyntax syntax)
     {
         if (syntax.Columns.Length > GeoLimits.KeyColumnsMax || syntax.Included.Length > GeoLimits.ColumnsMax)
         {
             throw new SqlException(SqlStates.TooManyColumns, $"an index can have at most {GeoLimits.KeyColumnsMax} columns", syntax.Offset);
         }
 
-        var (role, label) = syntax.Form switch
+        var role = syntax.Form switch
         {
-            IndexForm.PrimaryKey => (IndexRole.PrimaryKey, "pkey"),
-            IndexForm.UniqueConstraint => (IndexRole.Unique, "key"),
-            _ => (IndexRole.Index, "idx"),
+            IndexForm.PrimaryKey => IndexRole.PrimaryKey,
+            IndexForm.UniqueConstraint => IndexRole.Unique,
+            _ => IndexRole.Index,
         };
-        var elements = new IndexElements(this, written);
+        var elements = new IndexElements(this);
         var all = syntax.Columns
             .Select(part => (Element: elements.ElementOf(part), Order: new IndexOrder(part.IsDescending, part.HasNullsFirst))).ToList();
         ImmutableArray<string> columns = [.. all.Select(static part => part.Element).Distinct()];
@@ -151,23 +107,25 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
         string[] included = [.. syntax.Included.Select(column => ColumnOf(column).Name)];
         var parts = all.Select(part => elements.NameOf(part.Element)).Concat(included);
-        var name = syntax.Name is { } given ? FreeIndexName(given, role) : DefinitionNames.Generated(
-            LocalName, role == IndexRole.PrimaryKey ? [] : parts, label, one => HasRelation(one) || HasConstraint(one));
+        var name = syntax.Name is { } given ? FreeIndexName(given, role) : NewIndexName(role, parts);
 
         // Every index contains the stored key.
         var index = new IndexSpec(name, columns, Unique: syntax.Form != IndexForm.Index)
         {
             Role = role,
-            Predicate = elements.PredicateOf(syntax),
-            Functions = elements.ListFunctions(),
             NullsNotDistinct = syntax.NullsNotDistinct,
             Storing = [.. included.Where(column => !columns.Contains(IndexSpec.ElementOf(column))).Except(Spec.PrimaryKey)],
         };
 
-        return index.IsComputed || orders.Any(static order => order != default)
-            ? IndexExpressions.WithColumnNames(index with { Orders = orders }, Spec, static column => column)
-            : index;
+        index = elements.WithExpressions(index, syntax.Predicate);
+        return index.IsComputed || orders.Any(static order => order != default) ? index with { Orders = orders } : index;
     }
+
+    /// <summary>Returns the name that PostgreSQL gives to an index with columns of some names.</summary>
+    public string NewIndexName(IndexRole role, IEnumerable<string> parts) => DefinitionNames.Generated(
+        LocalName, role == IndexRole.PrimaryKey ? [] : parts,
+        role switch { IndexRole.PrimaryKey => "pkey", IndexRole.Unique => "key", _ => "idx" },
+        one => HasRelation(one) || HasConstraint(one));
 
     public void AddIndex(IndexSpec index, int offset) => Spec = Spec.Indexes.Length < GeoLimits.IndexesMax
         ? Spec with { Indexes = Spec.Indexes.Add(index) }

@@ -23,6 +23,22 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public RewritePlanner Rewrite => field ??= new(Before);
 
+    /// <summary>Gives the checks, indexes and generated columns the new types of their columns, all at once.</summary>
+    /// <param name="before">The table before these got their types.</param>
+    /// <exception cref="SqlException">An expression does not fit them.</exception>
+    public void FollowTypes(TableSpec before)
+    {
+        var (after, retype) = (table.Spec, TableExpressions.WithTypesOf(table.Spec));
+        table.Spec = TableExpressions.Map(after, one =>
+        {
+            var next = one.Kind == PlaceKind.Default ? one : TableExpressions.Follow(one, before, after, retype);
+
+            // A node of the previous release would test the rows with the former text.
+            Rewrite.IsNeeded |= one.Tree is null && next != one;
+            return next;
+        });
+    }
+
     /// <summary>Lets one rewrite make all changes so far, if one of them needs that.</summary>
     public void FinishRewrite()
     {
@@ -158,7 +174,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public void SetDefault(ColumnSpec column)
     {
-        Alter(new TableAlteration.SetDefault(column.Name, column.Default ?? Datum.Null, column.DefaultFunction));
+        Alter(new TableAlteration.SetDefault(column.Name, column.Default ?? Datum.Null, column.DefaultFunction) { Tree = column.Tree });
         table.SetColumn(column);
     }
 
@@ -256,7 +272,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     private bool IsColumnNameTaken(string name) =>
         Before.IndexOf(name) >= 0 || table.FindColumn(name) is not null || _droppedColumns.Exists(column => column.Name == name);
 
-    private List<string> ColumnsOf(CheckSpec check) => table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression), new()));
+    private List<string> ColumnsOf(CheckSpec check) => [.. TableExpression.Of(check).InputsIn(table.Spec)];
 
     private DefinitionStep.Operation DropOf(IndexSpec index)
     {

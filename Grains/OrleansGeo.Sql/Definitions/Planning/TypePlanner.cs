@@ -39,18 +39,13 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             ColumnSpecs.RequireIdentityType(_to.WithDomain, Offset);
         }
 
-        if (SequenceObjects.NameIn(_column) is not null && !_to.Sql.IsInteger)
-        {
-            throw SqlException.Unsupported($"nextval as the default of a column of the type {_to.Sql.Name}", Offset);
-        }
-
         if (set.Using is null && !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
         {
             throw new SqlException(
                 SqlStates.DatatypeMismatch, $"column \"{_column.Name}\" cannot be cast automatically to type {_to.Sql.Name}", Offset);
         }
 
-        var conversion = steps.Table.ForExistingRows(BindConversion(), Offset);
+        var conversion = BindConversion();
         if (!steps.Rewrite.TryNoteConversion(_column.Name, conversion))
         {
             throw new SqlException(SqlStates.FeatureNotSupported, $"cannot alter type of column \"{_column.Name}\" twice", Offset);
@@ -71,60 +66,52 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
         RequireUnused();
         ForeignKeySteps.Recreate(steps, _column.Name);
-        var uncast = FindUncastDefault();
-        var hasNewTexts = new FormerCasts(steps, _column.Name, From.Sql, _to.Sql).Add(Offset);
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && uncast is null && !hasNewTexts
-            && !LosesScaleOfLongNumbers)
+        var next = Converted();
+        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && !LosesScaleOfLongNumbers
+            && KeepsFormOfDefault(next))
         {
             AddInPlace();
         }
         else
         {
-            AddRewrite(uncast);
-        }
-    }
-
-    private static string WithoutZeros(string number) => number.Contains('.') ? number.TrimEnd('0').TrimEnd('.') : number;
-
-    // PostgreSQL casts a default at each insert. That shows if the cast takes the settings of the session, or if it rounds and a later
-    // change of the type does not. Such a constant becomes an expression of its former type; for others the result is null.
-    private string? FindUncastDefault()
-    {
-        if (_column.Default is not { } value || !MayRound || (From.Sql.Element ?? From.Sql).IsString
-            || From.Sql.Definition is not null || !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
-        {
-            return null;
+            AddRewrite();
         }
 
-        var context = new EvaluationContext();
-        var before = From.Sql.Format(From.ToSql(value, context));
-        var after = _to.Sql.Format(_to.ToSql(From.Convert(_to, value, context), context));
-        var literal = $"{Identifiers.QuoteText(before)}::{From.Sql.Plain.Name}";
-        var cast = SchemaExpressions.BindDefault(SchemaExpressions.Parse(literal), _to.Sql, context);
-        var isChanged = From.Sql.Kind == TypeKind.Numeric ? WithoutZeros(before) != WithoutZeros(after) : before != after;
-        return isChanged || cast.Contains(static node => TimeUses.Of(node) != TimeUse.None) ? literal : null;
+        steps.Table.SetColumn(next);
     }
+
+    // Without a rewrite, the catalog converts the default itself. It cannot turn a constant into an expression, or give it a tree.
+    private bool KeepsFormOfDefault(ColumnSpec next) => (next.DefaultFunction is null) == (_column.DefaultFunction is null)
+        && next.UsedSequence == _column.UsedSequence && (next.Default is null || _column.Tree is not null || !IsRounded(next));
+
+    private bool IsRounded(ColumnSpec next) => next.Default != DatumWidening.To(_to.Storage, _column.Default ?? Datum.Null);
 
     // As in PostgreSQL, this holds also if the type stays.
     private void RequireUnused()
     {
         var id = steps.Before.ColumnIds.ElementAtOrDefault(steps.Before.IndexOf(_column.Name));
-        if (steps.Table.Catalog.Objects.UsesOf(steps.Before.Identity).FirstOrDefault(one => one.Use.Part == id) is ({ } user, var use))
+        var uses = steps.Table.Catalog.Objects.UsesOf(steps.Before.Identity).Where(one => !ObjectUses.IsOfSerial(one.Use, steps.Before));
+        if (uses.FirstOrDefault(one => one.Use.Part == id) is ({ } user, var use))
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported, $"cannot alter type of a column used by {ObjectUses.DescribeUser(user, use)}", Offset);
         }
     }
 
-    private Expression BindConversion() => SchemaExpressions.BindConversion(
-        set.Using ?? new ColumnSyntax([], set.Column, set.Column.Offset), steps.Before.Spec.Name,
-        [.. steps.Before.Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))], _to.Sql,
-        steps.Table.Context, TypeResolution.In(steps.Table.Catalog));
+    private Expression BindConversion()
+    {
+        var before = steps.Before.Spec;
+        var value = steps.Table.Binder.Bind(
+            set.Using ?? new ColumnSyntax([], set.Column, set.Column.Offset),
+            new(PlaceKind.Conversion, before.Name, TableExpression.ColumnsOf(before), _to.Sql));
+        return SchemaExpressions.Assign(value, _to.Sql);
+    }
 
     // Keys and index entries have the encoding of their type, and an expression of an index may get another meaning.
     private bool KeepsStoredValues() => _column.GeneratedAs is null && (set.Using is not { } conversion || IsPlain(conversion))
         && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
         && (From == _to || !steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
+        && RowLayout.Of(steps.Before).Constraints.Calling?.Tests(steps.Before.IndexOf(_column.Name)) != true
         && (Collation.HaveSameKeys(From.Sql, _to.Sql) || !steps.IsIndexed(_column.Name))
         && (From.Storage == _to.Storage || (DatumWidening.Widens(From.Storage, _to.Storage)
             && !steps.Table.Spec.PrimaryKey.Contains(_column.Name) && !steps.IsIndexed(_column.Name) && !DecidesRegion
@@ -157,11 +144,9 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         {
             ForeignKeySteps.ValidateReferrers(steps, name);
         }
-
-        steps.Table.SetColumn(Converted(_column.Default is { } value ? DatumWidening.To(_to.Storage, value) : null));
     }
 
-    private void AddRewrite(string? uncastDefault)
+    private void AddRewrite()
     {
         var change = $"a change from {From.Sql.Name} to {_to.Sql.Name}";
         var use = DecidesRegion ? "that decides the region of a row" : PrimaryKeys.IsRowId(_column) ? "that is a generated rowid" : null;
@@ -177,26 +162,31 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         }
 
         steps.Rewrite.IsNeeded = true;
-        steps.Table.SetColumn(
-            uncastDefault is null ? Converted(ConvertedDefault()) : Converted(constant: null) with { DefaultFunction = uncastDefault });
     }
 
-    // As in PostgreSQL, USING does not apply to the default.
-    private Datum? ConvertedDefault()
+    // As in PostgreSQL, USING does not apply to the default, and the default keeps its expression.
+    private ColumnSpec Converted()
     {
-        if (_column is not { Default: null, DefaultFunction: null, Sequence: null }
-            && !Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
+        var next = _column with { Type = _to.Storage, SqlType = _to.WithDomain.Declaration };
+        if (_column.Sequence is not null && !_to.Sql.IsInteger && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
+        {
+            throw SqlException.Unsupported($"a serial column of the type {_to.Sql.Name}", Offset);
+        }
+
+        if (_column is { Default: null, DefaultFunction: null or TableExpression.NullDefault, Sequence: null })
+        {
+            return next;
+        }
+
+        var value = _column is { Default: { } constant, Tree: null } ? new Constant(From.ToSql(constant, new()), From.Sql.Plain)
+            : RowDefaults.TreeOf(_column);
+        if (!Conversions.Exists(value?.Type ?? From.Sql, _to.Sql, CastContext.Assignment))
         {
             throw new SqlException(
                 SqlStates.DatatypeMismatch, $"default for column \"{_column.Name}\" cannot be cast automatically to type {_to.Sql.Name}",
                 Offset);
         }
 
-        return _column.Sequence is not null && !_to.Sql.IsInteger
-            ? throw SqlException.Unsupported($"a serial column of the type {_to.Sql.Name}", Offset)
-            : _column.Default is { } value ? From.Convert(_to, value, steps.Table.Context) : null;
+        return value is null ? next : ColumnSpecs.WithDefault(next, value, _column.DefaultFunction ?? "", steps.Table);
     }
-
-    private ColumnSpec Converted(Datum? constant) =>
-        _column with { Type = _to.Storage, SqlType = _to.WithDomain.Declaration, Default = constant };
 }

@@ -68,6 +68,8 @@ internal static class TablePrinter
             { Sequence: { } sequence } => isSerial ? "" : IdentityOf(sequence),
             { GeneratedAs: { } expression } => $" GENERATED ALWAYS AS ({Trimmed(expression)}) STORED",
             { DefaultFunction: { } function } => $" DEFAULT {DefaultOf(Trimmed(function))}",
+            { Tree: not null } =>
+                $" DEFAULT {DefaultOf(new DefinitionPrinter(static _ => "", PrintStyle.Plain).Print(RowDefaults.TreeOf(column)!))}",
             { Default: { IsNull: false } value } => $" DEFAULT {LiteralOf(value, column)}",
             _ when table.Locality is TableLocality.RegionalByRow { As: { } rule } byRow && byRow.Column == column.Name =>
                 $" GENERATED ALWAYS AS ({RuleOf(rule, table)}) STORED",

@@ -27,12 +27,17 @@ internal sealed class RoutineTexts(CatalogRoutine routine, CatalogSnapshot catal
         Result = Show(routine.Result),
     };
 
-    /// <summary>Returns the default of a parameter, or null. A dump gets it as it was written.</summary>
+    /// <summary>Returns the default of a parameter, or null.</summary>
     public static string? DefaultOf(RoutineParameter parameter, CatalogSnapshot catalog)
     {
         if (parameter.DefaultText is not { } text)
         {
             return null;
+        }
+
+        if (parameter.BoundDefault is { } bound)
+        {
+            return DefinitionTexts.Of(TableExpression.OfParameter(tree: null), bound, DefinitionTexts.PrinterOfValues(catalog), catalog);
         }
 
         if (catalog.IsForDump)
@@ -45,7 +50,7 @@ internal sealed class RoutineTexts(CatalogRoutine routine, CatalogSnapshot catal
             var type = parameter.Default is CastSyntax cast ? SchemaExpressions.TypeOf(cast.Type)
                 : SignatureType.Of(parameter.Type, catalog).Row?.Type ?? SqlType.Record;
             return Lexer.Split(text) is [{ Kind: TokenKind.Number }, _] or [{ Text: "-" }, { Kind: TokenKind.Number }, _]
-                ? ExpressionTexts.Print(Constant.Number(text))
+                ? DefinitionTexts.PrinterOfValues(catalog).Print(Constant.Number(text))
                 : DefinitionTexts.OfDefault(text, type.WithoutDomain, catalog);
         }
         catch (SqlException)

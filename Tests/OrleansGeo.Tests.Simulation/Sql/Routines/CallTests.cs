@@ -90,11 +90,11 @@ public sealed class CallTests
             ok CREATE INDEX by_twice ON items (twice(u))
             0A000 CREATE INDEX ON items (coded(u))
             0A000 CREATE INDEX ON items (nested(u))
-            0A000 CREATE INDEX ON items (twice(a => u))
+            ok CREATE INDEX named ON items (twice(a => u)); DROP INDEX named
             0A000 CREATE OR REPLACE FUNCTION twice(a bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 3 * a'
             0A000 ALTER FUNCTION twice STRICT
-            0A000 ALTER FUNCTION twice RENAME TO doubled
-            0A000 DROP FUNCTION twice CASCADE
+            ok ALTER FUNCTION twice RENAME TO doubled; ALTER FUNCTION doubled RENAME TO twice
+            2BP01 DROP FUNCTION twice
             """);
 
         var plan = story.Send(story.Connect(1), "EXPLAIN SELECT id FROM items WHERE twice(u) = 4");
@@ -313,7 +313,6 @@ public sealed class CallTests
         0A000 DO $$BEGIN COMMIT; END$$
         0A000 DO $$BEGIN RESET lock_timeout; EXCEPTION WHEN others THEN NULL; END$$
         0A000 CREATE FUNCTION f() RETURNS int SET transaction_read_only = on RETURN 1
-        0A000 CREATE TABLE t (n int DEFAULT deep(1))
         """);
 
     private static SimSqlConnection Connect(LockStory story, int node)

@@ -23,7 +23,8 @@ public sealed class StoredRoutineTests
         var renamed =
             story.Try(static (store, options) => store.AlterTableAsync(s_table, new TableAlteration.Rename("u"), options, default));
         Assert.Equal("object-in-use", renamed.Error?.Code);
-        story.Host.Expect("0A000 ALTER TABLE t RENAME TO u");
+        story.Host.Expect("ok ALTER TABLE t RENAME TO u");
+        Assert.Equal("SETOF u", story.Host.Define("SELECT pg_get_function_result('f'::regproc)").Text());
     }
 
     [Fact]

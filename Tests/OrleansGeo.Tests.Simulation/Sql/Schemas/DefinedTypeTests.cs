@@ -301,7 +301,7 @@ public sealed class DefinedTypeTests
         ok CREATE FUNCTION f(n int) RETURNS int LANGUAGE sql AS 'SELECT 2'
         2BP01 DROP TYPE mood
         2BP01 DROP DOMAIN positive
-        0A000 ALTER TYPE mood RENAME TO feeling
+        ok ALTER TYPE mood RENAME TO feeling; SELECT f(); ALTER TYPE feeling RENAME TO mood
         0A000 ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
         ok ALTER TYPE mood ADD VALUE 'calm'
         ok SELECT f(), f(ARRAY['calm'::mood])
@@ -323,10 +323,8 @@ public sealed class DefinedTypeTests
             0A000 CREATE DOMAIN d AS text COLLATE "C"
             0A000 CREATE DOMAIN d AS date CHECK (VALUE < current_date)
             0A000 CREATE DOMAIN d AS timestamptz CHECK (VALUE::date > '2020-01-01')
-            0A000 CREATE DOMAIN d AS int DEFAULT nextval('s')
+            0A000 CREATE SEQUENCE s; CREATE DOMAIN d AS int DEFAULT nextval('s')
             0A000 ALTER DOMAIN positive ADD CHECK (VALUE > 1) NOT VALID
-            0A000 CREATE TABLE t (s text CHECK (s::mood > 'sad'))
-            0A000 CREATE TABLE t (n positive CHECK (n > 1::positive))
             ok CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
             ok CREATE TRIGGER sad BEFORE INSERT ON people FOR EACH ROW WHEN (NEW.m = 'sad') EXECUTE FUNCTION f()
             0A000 ALTER TYPE mood RENAME VALUE 'sad' TO 'low'

@@ -72,26 +72,34 @@ internal sealed class DomainPlanner(TypeSteps steps)
 
         var name = check.Name is { } given ? FreeName(domain, given)
             : DefinitionNames.Generated(domain.Identity.Name, [], "check", one => Has(domain, one));
-        var text = Store(check.Condition, domain.Base, "check constraint", TypeDeclarations.BindingOf(domain.Base));
+        var (text, _) = Store(check.Condition, TypeDeclarations.PlaceOfCheck(domain.Base));
         var added = TypeDeclarations.CheckOf(name, text, domain.Base);
         return added.Bound.Contains(static node => TimeUses.Of(node) != TimeUse.None)
             ? throw SqlException.Unsupported("a check of a domain that depends on TimeZone, DateStyle or IntervalStyle", check.Offset)
             : domain.Rules with { Checks = domain.Rules.Checks.Add(added) };
     }
 
-    private string? DefaultOf(WrittenExpression written, SqlType baseType)
-    {
-        var type = baseType.WithoutDomain;
-        var text = Store(written, type, "DEFAULT expression", (syntax, context) => SchemaExpressions.BindDefault(syntax, type, context));
-        return StoredExpression.OfDefault(text, type).Bound is Constant { Value.IsNull: true } ? null : text;
-    }
+    private string? DefaultOf(WrittenExpression written, SqlType baseType) =>
+        Store(written, ExpressionPlace.OfDefault(baseType.WithoutDomain)) is (var text, not Constant { Value.IsNull: true }) ? text : null;
 
-    private string Store(WrittenExpression written, SqlType type, string place, StoredLiterals.Binding bind)
+    // Each column has a copy of its domain as text, which nodes read without a catalog.
+    private (string Text, Expression Bound) Store(WrittenExpression written, ExpressionPlace place)
     {
-        StoredExpression.RefuseSubqueries(written.Text, place, written.Syntax.Offset);
-        written = StoredTypeNames.Qualify(written, steps.Catalog, [type]);
-        var bound = bind(written.Syntax, steps.Context);
-        StoredExpression.CheckSize(written, bound);
-        return StoredLiterals.Fix(written, bound, steps.Context, bind);
+        var bound = new DefinitionBinder(steps.Catalog, steps.Context).Bind(written, place);
+        if (bound.NeedsSession() || (place.Kind == PlaceKind.Check && !bound.IsImmutable()))
+        {
+            throw SqlException.Unsupported(
+                $"in a domain, a {place.Name} that calls a user's function or nextval, or reads the session or the clock,",
+                written.Syntax.Offset);
+        }
+
+        var printed = new DefinitionPrinter(static _ => "VALUE", PrintStyle.Plain).Print(bound);
+        var text = TextExpression.TryRead(written.Text, place)?.Bound == bound ? written.Text : printed;
+        if (TextExpression.TryRead(text, place) is null)
+        {
+            throw SqlException.Unsupported("in a domain, a cast to another enum or domain", written.Syntax.Offset);
+        }
+
+        return (text, bound);
     }
 }

@@ -7,8 +7,6 @@ namespace OrleansGeo.Sql;
 /// <summary>Plans the work of RENAME VALUE on the users of an enum. Rows store labels, so each table is rewritten.</summary>
 internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to, TypeAction.RenameLabel rename)
 {
-    private readonly LabelLiterals _literals = new(from, rename);
-
     public void Add(TableInfo type)
     {
         var (found, seen) = (new List<TableInfo> { type }, new HashSet<long>());
@@ -36,7 +34,9 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
         }
     }
 
-    private bool HasEnum(ColumnSpec column) => TypeRecords.Parse(column.SqlType)?.Definition?.Identity.Oid == from.Identity.Oid;
+    private bool IsOfEnum(SqlType? type) => type?.Definition?.Identity.Oid == from.Identity.Oid;
+
+    private bool HasEnum(ColumnSpec column) => IsOfEnum(TypeRecords.Parse(column.SqlType));
 
     private string? FindObstacle(TableInfo user)
     {
@@ -57,12 +57,35 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
         }
 
         var texts = user.Spec.Routines.Select(static one => one.Text).Concat(user.Spec.Triggers.Select(static one => one.Condition ?? ""));
-        return texts.Any(_literals.MayBeIn) ? "an expression of " : null;
+        var isLinked = ObjectUses.UsesInTrees(user).Any(use => use.Record == TypeRecords.IdOf(from));
+        return isLinked || texts.Any(MayBeIn) ? "an expression of " : null;
+    }
+
+    // True if a text has the label as a literal of any type.
+    private bool MayBeIn(string text) =>
+        LiteralEdit.StringsIn(text).Any(one => (Renamed(one, isArray: false) ?? Renamed(one, isArray: true)) is not null);
+
+    private string? Renamed(Token literal, bool isArray) => TypedLiterals.WithLabel(literal.Text, isArray, rename.Label, rename.Next);
+
+    // An equal literal may be a string, or of another enum.
+    private LiteralEdit? EditOf(Token literal, List<SqlType> read)
+    {
+        if (read.Find(IsOfEnum) is not { } type || Renamed(literal, isArray: type.Element is not null) is not { } next)
+        {
+            return null;
+        }
+
+        if (read.Count > 1)
+        {
+            throw SqlException.Unsupported("a new name for a label in a literal that has several types");
+        }
+
+        return new(literal, Identifiers.QuoteText(next));
     }
 
     private void Redefine(TableInfo view, ViewSpec spec)
     {
-        if (!_literals.MayBeIn(spec.Query))
+        if (!MayBeIn(spec.Query))
         {
             return;
         }
@@ -73,7 +96,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
 
         // The stored text lacks the names of objects, so its literals have other offsets.
         var edits = LiteralEdit.StringsIn(spec.Query)
-            .Zip(LiteralEdit.StringsIn(named.Query), (stored, bound) => _literals.EditOf(stored, types.At(bound.Offset)))
+            .Zip(LiteralEdit.StringsIn(named.Query), (stored, bound) => EditOf(stored, types.At(bound.Offset)))
             .OfType<LiteralEdit>().ToList();
         if (edits.Count > 0)
         {
@@ -90,7 +113,6 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
     private void Rewrite(TableInfo table)
     {
         var own = new TableSteps(new(steps.Catalog, table.Spec, steps.Context), new() { Offset = steps.Plan.Offset });
-        own.Table.Spec = StoredTexts.InConstraints(StoredTexts.InColumns(table.Spec, _literals.Rename), table.Spec, _literals.Rename);
         foreach (var (position, column) in own.Table.Spec.Columns.Index().Where(one => HasEnum(one.Item)))
         {
             var before = RowLayout.TypeOf(column);
@@ -104,11 +126,16 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
             });
         }
 
+        own.Table.Spec = TableExpressions.Follow(table.Spec, own.Table.Spec, (_, tree) => Renamed(tree));
         own.Rewrite.IsNeeded = true;
         own.FinishRewrite();
         steps.Plan.Steps.AddRange(own.Plan.Steps);
         steps.Plan.Notices.AddRange(own.Plan.Notices);
     }
+
+    private Expression Renamed(Expression tree) => tree
+        .RewriteUp(node => node is Constant constant && IsOfEnum(node.Type) ? constant with { Value = Renamed(constant.Value) } : node)
+        .WithDefinedTypes(type => IsOfEnum(type) ? TypeCopies.Replace(type, to) : type);
 
     private SqlValue Renamed(SqlValue value) => value.Reference switch
     {

@@ -230,6 +230,5 @@ SELECT sequencename, data_type, max_value FROM pg_sequences WHERE sequencename L
 > sequencename: name | data_type: regtype | max_value: bigint
 > counted_id_seq | integer | 2147483647
 > counted_n_seq | integer | 2147483647
--- refused: 0A000
 ALTER SEQUENCE counted_n_seq AS smallint;
 > ALTER SEQUENCE

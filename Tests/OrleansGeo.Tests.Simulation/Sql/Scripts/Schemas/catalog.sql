@@ -330,7 +330,6 @@ DELETE FROM pg_enum;
 -- refused: 0A000
 CREATE TABLE ids (id xid);
 > CREATE TABLE
--- refused: 0A000
 ALTER TABLE lines ALTER line SET DEFAULT current_user;
 > ALTER TABLE
 

@@ -124,7 +124,6 @@ CREATE TABLE wrong (k int CONSTRAINT positive CHECK (k > 0), LIKE s.base INCLUDI
 > ERROR 42710
 CREATE TABLE wrong (LIKE s.base INCLUDING ROWS);
 > ERROR 42601
--- refused: 0A000
 CREATE TABLE shared (LIKE counted INCLUDING DEFAULTS);
 > CREATE TABLE
 CREATE TABLE places (region text);

@@ -1,0 +1,74 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>Reads and changes the trees of checks, defaults, generated columns and indexes. See docs/adr/0093.</summary>
+internal static class DefinitionTrees
+{
+    /// <summary>Returns the nodes of a tree, each before its children.</summary>
+    public static List<Expression> Nodes(this Expression root)
+    {
+        var nodes = new List<Expression>();
+        root.Contains(node =>
+        {
+            nodes.Add(node);
+            return false;
+        });
+        return nodes;
+    }
+
+    /// <summary>Returns the ids of the columns that a tree reads, each once.</summary>
+    public static int[] ColumnIds(this Expression root) =>
+        [.. root.Nodes().OfType<ColumnRef>().Select(static one => one.Column).Distinct()];
+
+    /// <summary>True if the same row always gives the same result.</summary>
+    public static bool IsImmutable(this Expression root) => !root.Contains(static node => node.OwnVolatility != Volatility.Immutable);
+
+    /// <summary>True if a tree calls a user's function or a sequence, or reads the session.</summary>
+    public static bool NeedsSession(this Expression root) => root.Contains(static node =>
+        node is LinkedCall || (node is Call call && call.Function.Traits.HasFlag(FunctionTraits.ReadsSession)));
+
+    /// <summary>True if a tree has a date, time or interval as a constant. The text of such a constant can depend on settings.</summary>
+    public static bool HasTimeConstant(this Expression root) => root.Contains(static node =>
+        node is Constant { Value.IsNull: false } && (node.Type.Element ?? node.Type).Kind is >= TypeKind.Date and <= TypeKind.Interval);
+
+    /// <summary>Changes each node, after its children.</summary>
+    public static Expression RewriteUp(this Expression node, Func<Expression, Expression> change) => change(
+        node.Children is { IsEmpty: false } children ? node.WithChildren([.. children.Select(child => child.RewriteUp(change))]) : node);
+
+    /// <summary>Returns a tree with other versions of its enums and domains.</summary>
+    public static Expression WithDefinedTypes(this Expression root, Func<SqlType, SqlType> change)
+    {
+        return root.RewriteUp(node => node is FunctionCall call
+            ? call with { Type = Changed(call.Type), ParameterTypes = [.. call.ParameterTypes.Select(Changed)] }
+            : node with { Type = Changed(node.Type) });
+
+        SqlType Changed(SqlType type) => type.Definition is null ? type : change(type);
+    }
+
+    /// <summary>Returns a tree whose calls have other links.</summary>
+    public static Expression WithLinks(this Expression root, Func<ObjectLink, ObjectLink> change) =>
+        root.RewriteUp(node => node is LinkedCall call ? call with { Link = change(call.Link) } : node);
+
+    /// <summary>
+    /// Returns a tree as it could be written. The binder gives an operand the collation of another operand, which needs no COLLATE. Any
+    /// other change of a collation becomes a COLLATE.
+    /// </summary>
+    public static Expression WithWrittenCollations(this Expression root) => root.RewriteUp(static node =>
+    {
+        if (!node.Children.Any(IsRelabeled))
+        {
+            return node;
+        }
+
+        var own = node.Children.Where(static one => !IsRelabeled(one)).Select(static one => one.Type.Collation).OfType<Collation>();
+        return node.WithChildren([.. node.Children.Select(one => IsRelabeled(one) ? Written(one, own.Contains(one.Type.Collation)) : one)]);
+    });
+
+    private static bool IsRelabeled(Expression node) =>
+        node is Cast { IsCollate: false, ChangesCollation: true } or Constant { Type.Collation: not null };
+
+    private static Expression Written(Expression relabeled, bool isImplied)
+    {
+        var bare = relabeled is Cast cast ? cast.Operand : relabeled with { Type = relabeled.Type.WithCollation(null) };
+        return isImplied ? bare : CollationRules.Collate(bare, relabeled.Type.Collation);
+    }
+}

@@ -1,0 +1,55 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Makes the calls in the checks, defaults and generated columns of writes that have no plan: the requests of other interfaces, the actions
+/// of foreign keys, and the work of DDL on existing rows. See docs/adr/0093.
+/// </summary>
+/// <param name="run">The statement on whose behalf the calls are made.</param>
+/// <param name="transaction">Its transaction.</param>
+/// <param name="site">Runs the functions.</param>
+/// <param name="rows">The number of values that it takes from a sequence at once.</param>
+internal sealed class DefinitionCalls(PartRun run, SqlTransaction transaction, QueryCalls site, int rows)
+{
+    // A function that needs no statement never waits, so the request must be able to end between its calls.
+    private const int CallsBetweenChecks = 256;
+
+    private readonly StoreCatalog _catalog = StoreCatalog.OfNames(site.Stack.View, run.Request.Whole.Database, connection: null);
+    private readonly Dictionary<ObjectLink, Queue<long>> _numbers = [];
+    private int _calls;
+
+    public TreeEvaluation Evaluation => new(run.Prepared.Context, AnswerAsync);
+
+    /// <summary>Returns the functions that the checks and generated columns of a table call.</summary>
+    public static IEnumerable<SqlRoutine> FunctionsOf(TableInfo table, StoreCatalog catalog) => !RowLayout.Of(table).HasCallingRules ? []
+        : RowLayout.Of(table).Constraints.Calling!.Calls.Select(call => catalog.FindRoutine(call.Link)).OfType<SqlRoutine>();
+
+    private async ValueTask<SqlValue> AnswerAsync(LinkedCall call, SqlValue[] arguments)
+    {
+        if (++_calls % CallsBetweenChecks == 0)
+        {
+            StepErrors.Require(await site.Thread.OnGatewayAsync(() => Task.FromResult(site.Obstacle())));
+        }
+
+        if (call is FunctionCall function)
+        {
+            return await CodeHost.CallAsync(site, DefinitionLinker.TargetOf(function, _catalog), arguments);
+        }
+
+        if (_numbers.GetValueOrDefault(call.Link) is not { Count: > 0 })
+        {
+            var (table, column) = DefinitionLinker.SequenceOf(call.Link, _catalog);
+            _numbers[call.Link] = new(await site.Thread.OnGatewayAsync(() => TakeAsync(StoreCatalog.InfoOf(table), column)));
+        }
+
+        return SqlValue.Int64(_numbers[call.Link].Dequeue());
+    }
+
+    private async Task<long[]> TakeAsync(TableInfo sequence, int column)
+    {
+        StepErrors.Require(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, sequence));
+        return await new StatementSequences(run, transaction).NextAsync(sequence, column, rows);
+    }
+}
