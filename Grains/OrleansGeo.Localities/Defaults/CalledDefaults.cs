@@ -42,7 +42,7 @@ internal static class CalledDefaults
     public static async Task<GeoError?> EvaluateAloneAsync(
         GatewayServices core, RequestState scope, TableInfo table, int rows, Func<TreeEvaluation, ValueTask> work)
     {
-        var transaction = new OpenTransaction(new(core.Host.Self.Id, 0, []), table.Database, new());
+        var transaction = new TransactionState(new(core.Host.Self.Id, 0, []), table.Database, new());
         var error = await core.BeginTriggers(scope.Fork(), transaction).EvaluateAsync(rows, work);
         if (error is not null || transaction.Writes.Count == 0)
         {

@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 /// <param name="transaction">The transaction.</param>
 /// <param name="written">The effects of the caller's own writes.</param>
 /// <param name="deferred">The modes of the keys; null if none is deferred.</param>
-internal sealed class ActionOrder(OpenTransaction transaction, RowEffect[] written, DeferredChecks? deferred)
+internal sealed class ActionOrder(TransactionState transaction, RowEffect[] written, DeferredChecks? deferred)
 {
     // The rows that the current action changes.
     private readonly Dictionary<Key, Turn> _turns = [];

@@ -25,7 +25,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
     /// <summary>Returns the children, or at least so many of them. With a region, it returns only those that are there.</summary>
     public async Task<(List<FoundChild> Children, GeoError? Error)> FindAsync(
-        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents, int countMax, bool needsWholeRows,
+        RequestState scope, TransactionState transaction, ForeignKey key, LostParent[] parents, int countMax, bool needsWholeRows,
         string? region = null)
     {
         var search = await core.RunAsync(
@@ -41,7 +41,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
     /// <summary>Makes the postponed searches of a cascade, all at once. Returns true if they show that there are no children.</summary>
     public async Task<(bool AreNone, GeoError? Error)> ScanOtherRegionsAsync(
-        RequestState scope, OpenTransaction transaction, NearCascade cascade)
+        RequestState scope, TransactionState transaction, NearCascade cascade)
     {
         var pages = new List<(Search Search, ScanPageBuilder Page, KeySpan Span)>();
         foreach (var (key, parents) in cascade.Postponed)
@@ -73,7 +73,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     }
 
     private async Task<(List<FoundChild> Children, GeoError? Error)> FindAsync(
-        RequestState scope, OpenTransaction transaction, Search search, int countMax)
+        RequestState scope, TransactionState transaction, Search search, int countMax)
     {
         var children = new List<FoundChild>();
         foreach (var (step, prefixes) in search.Prefixes.Chunk(ScansAtOnce).Index())
@@ -112,7 +112,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     }
 
     private async Task<(bool IsDone, GeoError? Error)> TryTogetherAsync(
-        RequestState scope, OpenTransaction transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children)
+        RequestState scope, TransactionState transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children)
     {
         if (TryPlan(scope, search, search.Of(prefixes), out var page, out var span) is not null)
         {
@@ -126,7 +126,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     }
 
     private async Task<GeoError?> ScanEachAsync(
-        RequestState scope, OpenTransaction transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children,
+        RequestState scope, TransactionState transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children,
             int countMax)
     {
         var limit = search.IsExact ? Math.Min(PageRows, countMax) : PageRows;
@@ -167,7 +167,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     }
 
     private async Task<(KeySpan?[] Left, GeoError? Error)> ScanAsync(
-        RequestState scope, OpenTransaction transaction, List<(ScanPageBuilder Page, KeySpan Span)> pages)
+        RequestState scope, TransactionState transaction, List<(ScanPageBuilder Page, KeySpan Span)> pages)
     {
         var reader = !PlantedBug.Is(BugForgetsSpan) ? transaction
             : new(transaction.Handle, transaction.Database, new()) { Limits = transaction.Limits, Writes = transaction.Writes };
@@ -181,7 +181,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             : null));
     }
 
-    private static bool KeepsOnlyResult(OpenTransaction transaction) => transaction.Reads.Statement is { ForgetsQueries: true };
+    private static bool KeepsOnlyResult(TransactionState transaction) => transaction.Reads.Statement is { ForgetsQueries: true };
 
     // The spans are those of all regions. A row can become a child without a change of an index that lacks one of the columns.
     private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)

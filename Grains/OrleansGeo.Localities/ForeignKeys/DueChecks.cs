@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 internal sealed record DueChecks(List<(ForeignKey Key, LostParent[] Parents)> Losses, List<WantedParent> Wanted)
 {
     /// <summary>Returns null if another transaction has changed one of the keys.</summary>
-    public static DueChecks? Of(SystemView view, OpenTransaction transaction, IEnumerable<PendingChecks> due)
+    public static DueChecks? Of(SystemView view, TransactionState transaction, IEnumerable<PendingChecks> due)
     {
         var checks = new DueChecks([], []);
         foreach (var pending in due)

@@ -24,7 +24,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     /// <summary>Applies the writes of a step with the actions that they cause; or applies none, and returns the error.</summary>
     public async Task<GeoError?> WriteAsync(
-        RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller, bool mayDefer)
+        RequestState scope, TransactionState transaction, StepWrite[] writes, string caller, bool mayDefer)
     {
         var (before, isMade) = (transaction.Writes, false);
         try
@@ -46,7 +46,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     /// <summary>Does the same for writes that fire triggers. The caller must make the deferred checks before its commit.</summary>
     public async Task<ForeignKeyFault?> WriteWithTriggersAsync(
-        RequestState scope, OpenTransaction transaction, (StepWrite Step, RowWrite Given)[] writes, string caller)
+        RequestState scope, TransactionState transaction, (StepWrite Step, RowWrite Given)[] writes, string caller)
     {
         var (before, isMade, triggers) = (transaction.Mark, false, core.BeginTriggers(scope, transaction));
         var writer = new TriggeredWriter(_steps.Writer, scope, transaction, triggers, caller);
@@ -72,7 +72,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     /// <param name="isStatement">Whether the writes are those of one statement of SQL, which has PostgreSQL's order of actions.</param>
     /// <param name="mayDefer">Whether <see cref="CheckDeferredAsync"/> follows before the commit.</param>
     public async Task<ForeignKeyFault?> EnforceAsync(
-        RequestState scope, OpenTransaction transaction, string caller, bool isStatement = false, bool mayDefer = false)
+        RequestState scope, TransactionState transaction, string caller, bool isStatement = false, bool mayDefer = false)
     {
         if (transaction.Writes.Unchecked.IsEmpty)
         {
@@ -113,7 +113,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     }
 
     /// <summary>Makes the deferred checks of some keys. Returns null if they hold; otherwise they stay pending.</summary>
-    public async Task<ForeignKeyFault?> CheckDeferredAsync(RequestState scope, OpenTransaction transaction, Predicate<ForeignKey> isDue)
+    public async Task<ForeignKeyFault?> CheckDeferredAsync(RequestState scope, TransactionState transaction, Predicate<ForeignKey> isDue)
     {
         var (view, writes) = (scope.View, transaction.Writes);
         var due = writes.Deferred.Pending.FindAll(one => isDue(one.Key));
@@ -150,7 +150,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     }
 
     private async Task<ForeignKeyFault?> RunAsync(
-        RequestState scope, OpenTransaction transaction, string caller, bool isStatement, DeferredChecks? deferred, NearCascade? near)
+        RequestState scope, TransactionState transaction, string caller, bool isStatement, DeferredChecks? deferred, NearCascade? near)
     {
         var written = await _steps.TakeEffectsAsync(transaction, writes => RowEffect.Of(writes, isStatement));
         var (effects, losses) = (written.ToList(), new List<(ForeignKey Key, LostParent[] Parents)>());
@@ -214,7 +214,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     // All children are found before the first is changed, because one parent may have taken the values of another.
     private async Task<ForeignKeyFault?> ActAsync(
-        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved,
+        RequestState scope, TransactionState transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved,
         ActionOrder order, string caller, NearCascade? near, ITriggerRun? triggers)
     {
         var (key, lost) = loss;
@@ -249,7 +249,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     }
 
     private async Task<ForeignKeyFault?> FindOrphanAsync(
-        RequestState scope, OpenTransaction transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects,
+        RequestState scope, TransactionState transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects,
         DeferredChecks? deferred)
     {
         var kept = new List<(ForeignKey Key, LostParent[] Parents)>();
@@ -281,7 +281,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     // It also notes the deferred checks of both directions.
     private async Task<ForeignKeyFault?> RequireParentsAsync(
-        RequestState scope, OpenTransaction transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects,
+        RequestState scope, TransactionState transaction, List<(ForeignKey Key, LostParent[] Parents)> losses, List<RowEffect> effects,
         DeferredChecks? deferred)
     {
         var view = scope.View;

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// caller fires the triggers that follow the last key.
 /// </summary>
 internal sealed class KeyQueue(
-    GatewayServices core, KeySteps steps, RequestState scope, OpenTransaction transaction, ITriggerRun triggers, string caller)
+    GatewayServices core, KeySteps steps, RequestState scope, TransactionState transaction, ITriggerRun triggers, string caller)
 {
     // No statement has so many rows of its own.
     private const int FirstOfActions = 1 << 30;

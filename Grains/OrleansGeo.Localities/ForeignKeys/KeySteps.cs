@@ -12,12 +12,12 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     public ParentReads Parents { get; } = new(core, transactionReads);
 
-    public static GeoError TooManyRows(OpenTransaction transaction) =>
+    public static GeoError TooManyRows(TransactionState transaction) =>
         OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", transaction.Limits.RowsMax);
 
     /// <summary>Call it before the children of some parents are sought.</summary>
     public static async ValueTask<ForeignKeyFault?> LockAsync(
-        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents)
+        RequestState scope, TransactionState transaction, ForeignKey key, LostParent[] parents)
     {
         key.AddTo(scope);
         if (transaction.Locks?.Keys is { } locks && await locks.LockLostAsync(scope, key, parents) is { } error)
@@ -29,7 +29,7 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
     }
 
     /// <summary>Converts the unchecked writes of a transaction, which then has none.</summary>
-    public async Task<RowEffect[]> TakeEffectsAsync(OpenTransaction transaction, Func<WriteBuffer, RowEffect[]> convert)
+    public async Task<RowEffect[]> TakeEffectsAsync(TransactionState transaction, Func<WriteBuffer, RowEffect[]> convert)
     {
         var writes = transaction.Writes;
         var effects = await core.RunAsync(writes.Unchecked.Count > RowsOnThreadMax, () => convert(writes));
@@ -39,7 +39,7 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     /// <summary>Applies the writes of an action, and fires their triggers if it gets a run.</summary>
     public async Task<ForeignKeyFault?> WriteAsync(
-        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, ChildActions actions, string caller,
+        RequestState scope, TransactionState transaction, (ForeignKey Key, LostParent[] Parents) loss, ChildActions actions, string caller,
         ITriggerRun? triggers)
     {
         if (triggers is not null)
@@ -67,7 +67,7 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     /// <summary>Returns null if the parents have no children.</summary>
     public async Task<ForeignKeyFault?> FindChildAsync(
-        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents)
+        RequestState scope, TransactionState transaction, ForeignKey key, LostParent[] parents)
     {
         var (children, error) = await Children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
         if (error is null && children.Count > 0)
@@ -82,7 +82,7 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     // Another transaction may be deleting the child. The statement then begins again.
     private static async Task<GeoError?> AwaitRemovalAsync(
-        RequestState scope, OpenTransaction transaction, TableInfo table, FoundChild child)
+        RequestState scope, TransactionState transaction, TableInfo table, FoundChild child)
     {
         if (transaction.Locks is not { } locks || child.RowIn(table) is not { } row)
         {

@@ -50,11 +50,11 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     private HlcTimestamp _latest;
 
     /// <summary>True if a transaction writes a value under one of the keys.</summary>
-    public static bool IsWritten(OpenTransaction transaction, ImmutableArray<Key> places) =>
+    public static bool IsWritten(TransactionState transaction, ImmutableArray<Key> places) =>
         places.Any(place => transaction.Writes.Find(place) is { Value: not null });
 
     /// <summary>Returns null if all parents exist.</summary>
-    public async Task<ForeignKeyFault?> RequireAsync(RequestState scope, OpenTransaction transaction, List<WantedParent> wanted)
+    public async Task<ForeignKeyFault?> RequireAsync(RequestState scope, TransactionState transaction, List<WantedParent> wanted)
     {
         foreach (var key in wanted.Select(static parent => parent.Key).Distinct())
         {
@@ -87,16 +87,16 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     }
 
     // A key that the transaction has deleted counts as empty, whatever is stored.
-    private static IEnumerable<Key> StoredPlacesOf(OpenTransaction transaction, WantedParent parent) =>
+    private static IEnumerable<Key> StoredPlacesOf(TransactionState transaction, WantedParent parent) =>
         parent.Places.Where(place => !transaction.Writes.ContainsKey(place));
 
-    private static bool IsKnown(OpenTransaction transaction, WantedParent parent) =>
+    private static bool IsKnown(TransactionState transaction, WantedParent parent) =>
         IsWritten(transaction, parent.Places) || StoredPlacesOf(transaction, parent).Any(transaction.Parents.Contains);
 
     private bool IsNear(WantedParent parent, Key place) =>
         parent.Places.Length == 1 || parent.Key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span)) == core.Host.Self.Region;
 
-    private async Task<GeoError?> ReadAsync(RequestState scope, OpenTransaction transaction, WantedParent[] parents, bool isNear)
+    private async Task<GeoError?> ReadAsync(RequestState scope, TransactionState transaction, WantedParent[] parents, bool isNear)
     {
         Key[] keys =
         [
@@ -138,7 +138,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     }
 
     private async Task<(List<(FoundValue Row, HlcTimestamp ReadAt)> Found, GeoError? Error)> ShareAndReadAsync(
-        RequestState scope, OpenTransaction transaction, Key[] keys, HlcTimestamp at)
+        RequestState scope, TransactionState transaction, Key[] keys, HlcTimestamp at)
     {
         var (answers, _, error) = await ShareAsync(scope, transaction, keys, at);
         var found = answers.SelectMany(static answer => answer.Rows, static (answer, row) => (Row: row, answer.ReadAt)).ToList();
@@ -154,7 +154,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     }
 
     // A transaction that takes no locks between its requests shares its parents when it commits.
-    private Task<LockResult> ShareAsync(RequestState scope, OpenTransaction transaction, Key[] keys, HlcTimestamp at)
+    private Task<LockResult> ShareAsync(RequestState scope, TransactionState transaction, Key[] keys, HlcTimestamp at)
     {
         if (transaction.Locks?.Keys is { } locks)
         {
@@ -171,7 +171,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     }
 
     // The parent may have moved between the reads. So all its places are read at one timestamp, that of the transaction.
-    private async Task<ForeignKeyFault?> ConfirmMissingAsync(RequestState scope, OpenTransaction transaction, WantedParent parent)
+    private async Task<ForeignKeyFault?> ConfirmMissingAsync(RequestState scope, TransactionState transaction, WantedParent parent)
     {
         // A deletion for which the statement has waited is above its timestamp.
         if (transaction.Locks is not null && _latest > transaction.ReadAt

@@ -8,7 +8,7 @@ internal sealed class ReferenceChecks
     private readonly WriteBuffer _writes;
     private HlcTimestamp _confirmedAt;
 
-    private ReferenceChecks(RequiredParents? parents, OpenTransaction transaction)
+    private ReferenceChecks(RequiredParents? parents, TransactionState transaction)
     {
         (_parents, _writes) = (parents, transaction.Writes);
         _children = transaction.ChildSearches.IsEmpty
@@ -23,7 +23,7 @@ internal sealed class ReferenceChecks
     public HlcTimestamp SeenUntil => _parents?.SeenUntil ?? HlcTimestamp.Zero;
 
     /// <summary>Returns the conditions of a transaction that writes some keys; null if it has none.</summary>
-    public static ReferenceChecks? Of(OpenTransaction? transaction, IEnumerable<Key> written)
+    public static ReferenceChecks? Of(TransactionState? transaction, IEnumerable<Key> written)
     {
         var parents = transaction?.Parents.Besides(written);
         return parents is null && transaction is not { ChildSearches.IsEmpty: false } ? null : new(parents, transaction!);

@@ -16,7 +16,8 @@ internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cau
     /// <param name="before">Its writes before the step.</param>
     /// <param name="found">The step's rows as they are stored.</param>
     /// <param name="writes">The writes of the step.</param>
-    public static void Note(OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
+    public static void Note(
+        TransactionState transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
     {
         for (var position = 0; position < writes.Length; position++)
         {
@@ -146,11 +147,11 @@ internal sealed record LostParent(Datum[] Values, Datum[]? Next, int Cause)
     public bool ChangesChildren(ForeignKey key) => ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull;
 
     /// <summary>True if a parent has these values now. Only the transaction itself can have given them, since they are unique.</summary>
-    public bool IsReplaced(OpenTransaction transaction, ForeignKey key) =>
+    public bool IsReplaced(TransactionState transaction, ForeignKey key) =>
         IsRespelled || ParentReads.IsWritten(transaction, key.Parent.PlacesOf(Values));
 
     /// <summary>Call it after the action. A child that was to follow may keep its values, for example if its type rounds them.</summary>
-    public bool MustHaveNoChildren(OpenTransaction transaction, ForeignKey key) => ActionOf(key) switch
+    public bool MustHaveNoChildren(TransactionState transaction, ForeignKey key) => ActionOf(key) switch
     {
         ForeignKeyAction.Restrict => true,
         ForeignKeyAction.SetNull => false,

@@ -8,7 +8,7 @@ namespace OrleansGeo.Localities;
 /// An answer whose period ends before the new timestamp is dropped, and the next round asks its range again.
 /// </para>
 /// </summary>
-internal sealed class OpenFragments(GatewayServices core, OpenReads reads, OpenTransaction transaction)
+internal sealed class OpenFragments(GatewayServices core, OpenReads reads, TransactionState transaction)
 {
     /// <summary>Test builds only: an answer is used at a timestamp before its rows were written.</summary>
     public const string BugStaysBehind = "fragments.transaction-stays-behind";

@@ -8,7 +8,7 @@ internal static class OpenEntries
 {
     /// <summary>Returns null, or the fault that refuses the step.</summary>
     public static async ValueTask<WriteFault?> WriteAsync(
-        OpenReads reads, RequestState scope, OpenTransaction transaction, WritePlanner planner)
+        OpenReads reads, RequestState scope, TransactionState transaction, WritePlanner planner)
     {
         if (planner.AreEntriesTooLarge)
         {

@@ -10,7 +10,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
     /// Reads stored rows at the transaction's timestamp: first in this node's region, then in the other regions if they are not there.
     /// </summary>
     public async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindAsync(
-        RequestState scope, OpenTransaction transaction, IReadOnlyCollection<RowLocations> rows)
+        RequestState scope, TransactionState transaction, IReadOnlyCollection<RowLocations> rows)
     {
         var found = new Dictionary<Key, FoundValue>();
         foreach (var isNear in new[] { true, false })
@@ -46,7 +46,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
 
     /// <summary>Returns rows as the transaction sees them, and reads those that it does not know. A row that is null stays so.</summary>
     public async ValueTask<(FoundValue?[] Seen, GeoError? Error)> SeeAsync(
-        RequestState scope, OpenTransaction transaction, RowLocations?[] rows)
+        RequestState scope, TransactionState transaction, RowLocations?[] rows)
     {
         var seen = new FoundValue?[rows.Length];
         if (rows is [{ Places: [var place] }])
@@ -72,7 +72,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
     }
 
     /// <summary>Returns a row as the transaction sees it; null when there is none.</summary>
-    public static FoundValue? Seen(OpenTransaction transaction, RowLocations row, IReadOnlyDictionary<Key, FoundValue> found)
+    public static FoundValue? Seen(TransactionState transaction, RowLocations row, IReadOnlyDictionary<Key, FoundValue> found)
     {
         foreach (var place in row.Places)
         {

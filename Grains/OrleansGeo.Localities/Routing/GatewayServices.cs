@@ -62,7 +62,7 @@ internal sealed class GatewayServices
     public Func<IReadOnlySet<string>>? TemporarySchemasInUse { get; set; }
 
     /// <summary>Begins the triggers for writes outside of a statement. SQL sets it.</summary>
-    public Func<RequestState, OpenTransaction, ITriggerRun> BeginTriggers { get; set; } = null!;
+    public Func<RequestState, TransactionState, ITriggerRun> BeginTriggers { get; set; } = null!;
 
     /// <summary>The disk space of the statements of SQL that spill.</summary>
     public SpillQuota SpillQuota { get; }

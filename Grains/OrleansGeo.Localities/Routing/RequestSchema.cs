@@ -37,7 +37,7 @@ internal struct RequestSchema
     public void RelyOn(RequestSchemaVersions? tables) => (Tables, IsReliedOn) = (tables, true);
 
     /// <summary>Continues a transaction. Ranges refuse its versions of the tables if newer ones mean something else.</summary>
-    public void UseTablesOf(OpenTransaction transaction) => (Tables, IsReliedOn, Draft) = (transaction.Tables, true, transaction.Draft);
+    public void UseTablesOf(TransactionState transaction) => (Tables, IsReliedOn, Draft) = (transaction.Tables, true, transaction.Draft);
 
     /// <summary>Lets the following calls go without versions of tables, until a table is added.</summary>
     public void ForgetTables() => (Tables, IsReliedOn) = (null, false);

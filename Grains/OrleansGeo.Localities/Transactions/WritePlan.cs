@@ -169,7 +169,7 @@ internal interface ITransactionBody
     /// <summary>The keys that it does not write, and whose row locks <see cref="RequestState.Holder"/> must not have lost.</summary>
     ImmutableArray<Key> LockedKeys => [];
 
-    /// <summary>See <see cref="OpenTransaction.Fence"/>; null for none.</summary>
+    /// <summary>See <see cref="TransactionState.Fence"/>; null for none.</summary>
     Func<RequestState, Task<GeoError?>>? Fence => null;
 
     /// <summary>The conditions of foreign keys; null for none.</summary>

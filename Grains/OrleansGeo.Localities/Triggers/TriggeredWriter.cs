@@ -10,7 +10,7 @@ namespace OrleansGeo.Localities;
 /// <param name="triggers">Fires the triggers.</param>
 /// <param name="caller">The region of new rows that name none.</param>
 internal sealed class TriggeredWriter(
-    OpenWriter writer, RequestState scope, OpenTransaction transaction, ITriggerRun triggers, string caller)
+    OpenWriter writer, RequestState scope, TransactionState transaction, ITriggerRun triggers, string caller)
 {
     /// <summary>Test builds only: a request that fires triggers leaves no record, so its repetition fires them again.</summary>
     public const string BugFiresTwice = "triggers.fire-twice";

@@ -22,7 +22,7 @@ internal sealed class GuardedBody : ITransactionBody
     /// <param name="enforced">The transaction with the spans and parents that foreign keys have read; null for none.</param>
     public GuardedBody(
         GatewayServices core, TransactionReads transactionReads, WritePlan plan, IReadOnlyDictionary<Key, FoundValue> found,
-        HlcTimestamp foundAt, OpenTransaction? enforced = null)
+        HlcTimestamp foundAt, TransactionState? enforced = null)
     {
         (_transactionReads, Plan, _found, _foundAt, _freshMs) = (transactionReads, plan, found, foundAt, core.Host.ClosedTargetMs / 2);
         ReadOnlyKeys = [.. plan.Checks.Select(static check => check.Key).Except(plan.Keys)];

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class GuardedTransaction(string database, TransactionLimits limits)
 {
-    public OpenTransaction State { get; } = new(new(NodeId.None, 0, []), database, new()) { Limits = limits, EndsWithRequest = true };
+    public TransactionState State { get; } = new(new(NodeId.None, 0, []), database, new()) { Limits = limits, EndsWithRequest = true };
 
     /// <summary>Writes that fire triggers. <see cref="EnforceAsync"/> applies them, because triggers read further rows.</summary>
     public (StepWrite Step, RowWrite Given)[]? Triggered { get; set; }

@@ -21,7 +21,7 @@ internal readonly record struct NeededEntry(Key Key, TableInfo Table, ImmutableA
 /// </summary>
 /// <param name="transaction">The transaction.</param>
 /// <param name="writes">The writes, in order; a row may be written again.</param>
-internal sealed class WritePlanner(OpenTransaction transaction, StepWrite[] writes)
+internal sealed class WritePlanner(TransactionState transaction, StepWrite[] writes)
 {
     private IndexChanges? _entries;
 

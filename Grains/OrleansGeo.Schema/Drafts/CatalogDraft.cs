@@ -27,7 +27,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     private bool _isLost;
 
     /// <summary>Begins the draft of a transaction. Its end must release the locks of the transaction.</summary>
-    public CatalogDraft(GatewayServices core, DatabaseRecord database, OpenTransaction transaction, LockHolder holder)
+    public CatalogDraft(GatewayServices core, DatabaseRecord database, TransactionState transaction, LockHolder holder)
     {
         (_core, Database, Transaction, Holder) = (core, database, transaction, holder);
         Record = new(Convert.ToHexStringLower(core.RandomId().AsSpan()), database.Spec.Name, holder.KeepName());
@@ -39,7 +39,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>The database as it was when the draft began.</summary>
     public DatabaseRecord Database { get; }
 
-    public OpenTransaction Transaction { get; }
+    public TransactionState Transaction { get; }
 
     public LockHolder Holder { get; }
 

@@ -46,7 +46,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
         _core.Advisory.Find(_link) is { } session ? With(locking, session.BeginStatement(level: 0)) : locking;
 
     /// <summary>Executes statements with the locks of the session. One that calls their functions is the only one.</summary>
-    public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run, SessionTransaction transaction)
+    public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run, StepDispatcher dispatcher)
     {
         var calls = run.Queries is [{ UsesAdvisoryLocks: true }];
         if (Ending is { } ending)
@@ -61,7 +61,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
 
         if (_core.Advisory.Find(_link) is not { } session)
         {
-            return await transaction.RunAsync(run);
+            return await dispatcher.RunAsync(run);
         }
 
         var (block, remaining) = (state.Block, scope.Remaining);
@@ -77,7 +77,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
         QueryOutcomes outcomes = new([], BlockErrors.CommitUnknown);
         try
         {
-            outcomes = await transaction.RunAsync(run with { Queries = Array.ConvertAll(run.Queries, query => With(query, claim)) });
+            outcomes = await dispatcher.RunAsync(run with { Queries = Array.ConvertAll(run.Queries, query => With(query, claim)) });
         }
         finally
         {

@@ -54,7 +54,7 @@ internal sealed class AdvisoryClient : IDisposable
         }
     }
 
-    /// <inheritdoc cref="OpenTransaction.Fence"/>
+    /// <inheritdoc cref="TransactionState.Fence"/>
     public async Task<GeoError?> ConfirmAsync(RequestState scope)
     {
         if (PlantedBug.Is(BugCommitsUnconfirmed))

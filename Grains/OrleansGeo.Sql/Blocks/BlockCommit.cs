@@ -52,7 +52,7 @@ internal static class BlockCommit
         scope.Schema.Draft = block.Draft;
         if (!block.State.Writes.Deferred.Pending.IsEmpty)
         {
-            (_, error) = await new OpenTransactionRunner(sql, block, scope, s_checkAll).RunAsync(s_checkAllPart);
+            (_, error) = await new BlockRunner(sql, block, scope, s_checkAll).RunAsync(s_checkAllPart);
         }
 
         error ??= await CommitActions.RunAsync(sql, block, scope);

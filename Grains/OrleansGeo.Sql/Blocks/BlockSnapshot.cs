@@ -33,7 +33,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     private int _restarts;
 
     /// <summary>The transaction in which the queries read under snapshot isolation; null at other levels.</summary>
-    public OpenTransaction? Queries { get; private set; }
+    public TransactionState? Queries { get; private set; }
 
     /// <summary>True if <see cref="Queries"/> must move up before the statement runs again.</summary>
     public bool HasConflict { get; set; }
@@ -255,7 +255,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         }
     }
 
-    private async Task BeginQueriesAsync(RequestState scope, PartPlan plan, OpenTransaction queries)
+    private async Task BeginQueriesAsync(RequestState scope, PartPlan plan, TransactionState queries)
     {
         var needed = plan.Tables.Where(table => !ReadsNewest(table)).Select(CompleteFrom)
             .Append(HasConflict ? sql.Core.Host.Clock : HlcTimestamp.Zero).Max();
@@ -271,14 +271,14 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         table.FilledAt,
         block.Draft is { } draft && !draft.IndexesAddedTo(table.Id).IsEmpty ? draft.SettledAt : HlcTimestamp.Zero);
 
-    private async Task MoveQueriesAsync(RequestState scope, OpenTransaction queries, HlcTimestamp to)
+    private async Task MoveQueriesAsync(RequestState scope, TransactionState queries, HlcTimestamp to)
     {
         scope.Schema.UseTablesOf(queries);
         if (to > queries.ReadAt && await Reads.MoveTimestampAsync(scope, queries, to) is { } error)
         {
             // No further run of the statement can help after this conflict.
             throw new StoreFailedException(
-                SqlTransaction.IsConflict(error) ? SqlErrors.SerializationFailure(error.Detail, error.Facts) : error);
+                TransactionAccess.IsConflict(error) ? SqlErrors.SerializationFailure(error.Detail, error.Facts) : error);
         }
     }
 }

@@ -79,7 +79,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
     }
 
     /// <summary>Adds such reads to the transaction of the block. Returns null, or the error that keeps it from committing.</summary>
-    public async Task<GeoError?> AddToAsync(OpenTransaction transaction, SqlReadSet reads)
+    public async Task<GeoError?> AddToAsync(TransactionState transaction, SqlReadSet reads)
     {
         foreach (var (id, version) in reads.Tables)
         {
@@ -136,7 +136,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
     private static bool IsOfTables(Key key, RequestSchemaVersions tables) =>
         tables.All.Any(table => table.HomeOf(TableKeys.TableOf(key.Span)) is not null);
 
-    private static SqlReadSet Join(SqlReadSet earlier, OpenTransaction read) => new(
+    private static SqlReadSet Join(SqlReadSet earlier, TransactionState read) => new(
         earlier.At,
         [.. earlier.Tables.Union(read.Tables.All.Select(static table => new SqlReadTable(table.Id, table.SchemaVersion)))],
         [
@@ -147,7 +147,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         [.. earlier.Spans, .. read.Reads.Spans.All.Select(static span => new SqlReadSpan([.. span.Start.Span], [.. span.End.Span]))]);
 
     // A replica answers a scan at the newest version of its range, even if that is of another row.
-    private async ValueTask<bool> AreValidAtAsync(OpenTransaction read, HlcTimestamp at)
+    private async ValueTask<bool> AreValidAtAsync(TransactionState read, HlcTimestamp at)
     {
         if (read.ReadAt == at || PlantedBug.Is(BugMayBeNewer))
         {

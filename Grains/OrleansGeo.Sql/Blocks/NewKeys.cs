@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// <param name="reads">The reads.</param>
 /// <param name="state">The transaction that writes.</param>
 /// <param name="queries">The transaction that reads the snapshot.</param>
-internal sealed class NewKeys(OpenReads reads, OpenTransaction state, OpenTransaction queries)
+internal sealed class NewKeys(OpenReads reads, TransactionState state, TransactionState queries)
 {
     private readonly Dictionary<long, List<(Key Stored, Key Row)>> _uncheckedByTable = [];
 

@@ -24,7 +24,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>The settings of its latest statement, with the changes that the statement has made.</summary>
     public ImmutableSortedDictionary<string, string> Settings { get; private set; } = SqlSession.NoSettings;
 
-    public OpenTransaction State { get; } = NewTransactions.Begin(sql.Core, database, mayAssume: false);
+    public TransactionState State { get; } = NewTransactions.Begin(sql.Core, database, mayAssume: false);
 
     public LockHolder Holder => field ??= new(sql.Core, began) { Tables = State.Tables };
 
@@ -71,8 +71,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
     /// <summary>Returns the access of one run of a statement to its transaction. TRUNCATE also removes rows after the snapshot.</summary>
     /// <param name="run">The statement.</param>
-    /// <param name="lockedRows">See <see cref="SqlTransaction.LockedRows"/>.</param>
-    public SqlTransaction Continue(PartRun run, HashSet<Key>? lockedRows) => new(run, State)
+    /// <param name="lockedRows">See <see cref="TransactionAccess.LockedRows"/>.</param>
+    public TransactionAccess Continue(PartRun run, HashSet<Key>? lockedRows) => new(run, State)
     {
         Locks = Locks,
         LockedRows = lockedRows,

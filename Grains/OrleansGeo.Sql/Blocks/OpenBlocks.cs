@@ -233,7 +233,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public OpenBlock Block => block;
 
-        public override OpenTransaction State => block.State;
+        public override TransactionState State => block.State;
 
         public int NextNumber { get; set; }
 

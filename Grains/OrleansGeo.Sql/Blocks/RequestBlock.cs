@@ -329,7 +329,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     {
         public OpenBlock Block => block;
 
-        public override OpenTransaction State => block.State;
+        public override TransactionState State => block.State;
 
         public override (int Open, long Bytes) Needed => (1, block.State.Bytes);
 

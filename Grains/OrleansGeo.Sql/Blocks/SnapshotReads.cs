@@ -6,13 +6,13 @@ namespace OrleansGeo.Sql;
 /// The reads of one run of a statement under snapshot isolation, and the rule that the first updater wins: a statement may lock or change
 /// only rows that no other transaction has changed since the snapshot. Each method throws a <see cref="StoreFailedException"/>.
 /// </summary>
-internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTransaction state) : IStoreReads, IFragmentReads
+internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, TransactionState state) : IStoreReads, IFragmentReads
 {
     /// <summary>Test builds only: a statement changes a row that is newer than its snapshot.</summary>
     public const string BugLastUpdaterWins = "snapshots.last-updater-wins";
 
-    private readonly OpenTransaction _queries = snapshot.Queries!;
-    private readonly SqlTransaction _reads = new(run, snapshot.Queries!);
+    private readonly TransactionState _queries = snapshot.Queries!;
+    private readonly TransactionAccess _reads = new(run, snapshot.Queries!);
 
     /// <summary>Returns the calls for one read of a plan. The given ones read the newest rows.</summary>
     public IStoreReads ReadsOf(TableRead read, IStoreReads newest) => snapshot.ReadsNewest(StoreCatalog.InfoOf(read.Table)) ? newest
@@ -113,7 +113,7 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, OpenTra
 
             return await call();
         }
-        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
+        catch (StoreFailedException failure) when (TransactionAccess.IsConflict(failure.Error))
         {
             snapshot.HasConflict = true;
             throw;

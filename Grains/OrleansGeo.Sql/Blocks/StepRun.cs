@@ -24,7 +24,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
 
     private SqlStep Sent => step.Request.Step;
 
-    private OpenTransaction State => block.State;
+    private TransactionState State => block.State;
 
     /// <summary>Executes a step of a connection, after the earlier steps of its transaction have ended.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -157,7 +157,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
     }
 
     // The session sent all statements of the step before it knew of the settings that the functions of the earlier ones have changed.
-    private OpenTransactionRunner BeginStatement(int position, long earlierBytes, ImmutableArray<SqlSettingChange> changedSettings)
+    private BlockRunner BeginStatement(int position, long earlierBytes, ImmutableArray<SqlSettingChange> changedSettings)
     {
         var (text, isLast) = (step.Request.Statements[position], position == step.Request.Statements.Length - 1);
         if (!changedSettings.IsEmpty && text.Connection is { } connection)
@@ -204,7 +204,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
         };
     }
 
-    private static ImmutableArray<long> WrittenTablesOf(OpenTransaction state) =>
+    private static ImmutableArray<long> WrittenTablesOf(TransactionState state) =>
     [
         .. state.Tables.All.Where(table => table.Partitions.Any(one => state.Writes.CountIn(TableKeys.Span(one.Id)) > 0))
             .Select(static table => table.Id),

@@ -29,7 +29,7 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
     }
 
     /// <summary>Takes all rows of a query that has succeeded so far, and returns the outcome of its DECLARE.</summary>
-    public async ValueTask<QueryOutcomes> FinishAsync(SessionTransaction transaction, SessionAction.Run run, QueryOutcomes query)
+    public async ValueTask<QueryOutcomes> FinishAsync(StepDispatcher dispatcher, SessionAction.Run run, QueryOutcomes query)
     {
         var (link, text) = (state.Session.Link!, request.Batch.Commands[run.Queries[0].Command].Text);
         var facts = new CursorFacts(syntax, text, sql.Core.Host.WallTime.WallMillis);
@@ -37,7 +37,7 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
         try
         {
             // A large result has its own limit of time, which is longer than that of a batch.
-            var last = await transaction.DefineAsync(part => CollectAsync(part, query.Results[0], pages));
+            var last = await dispatcher.DefineAsync(part => CollectAsync(part, query.Results[0], pages));
             var cursors = (OpenCursors)(link.Cursors ??= new OpenCursors());
             var settings = new CursorSettings(last.Subject, state.Changed);
             var cursor = new OpenCursor(facts, last.Columns, pages) { Settings = settings, Savepoints = state.Block.Savepoints.Length };

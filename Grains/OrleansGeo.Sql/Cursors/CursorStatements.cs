@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Executes FETCH, MOVE and CLOSE, on the node of the connection.</summary>
-internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request, SessionState state, SessionTransaction transaction)
+internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request, SessionState state, StepDispatcher dispatcher)
 {
     private static readonly TimeSpan s_blockUseInterval = TimeSpan.FromSeconds(1);
 
@@ -46,7 +46,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
         }
 
         rows.Begin(range);
-        return await transaction.LimitedAsync(part => ReadAsync(part, rows));
+        return await dispatcher.LimitedAsync(part => ReadAsync(part, rows));
     }
 
     private SqlException Missing(string name) => state.Session.Link?.Port?.HasPortal(name) == true
@@ -60,7 +60,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
         if (state.Block is { Transaction: not null, HasDroppedKeys: false }
             && time.GetElapsedTime(cursors.UsedBlockAt) >= s_blockUseInterval)
         {
-            StepErrors.Require((await transaction.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
+            StepErrors.Require((await dispatcher.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
             cursors.UsedBlockAt = time.GetTimestamp();
         }
     }

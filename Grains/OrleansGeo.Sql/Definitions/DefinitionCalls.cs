@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 /// <param name="transaction">Its transaction.</param>
 /// <param name="site">Runs the functions.</param>
 /// <param name="rows">The number of values that it takes from a sequence at once.</param>
-internal sealed class DefinitionCalls(PartRun run, SqlTransaction transaction, QueryCalls site, int rows)
+internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction, QueryCalls site, int rows)
 {
     // A function that needs no statement never waits, so the request must be able to end between its calls.
     private const int CallsBetweenChecks = 256;

@@ -15,7 +15,7 @@ internal sealed class Chunk
     /// <param name="state">Its transaction.</param>
     /// <param name="tables">The private tables in which it is stored.</param>
     /// <param name="postponesOwnReferences">It does not check its <see cref="OwnReferences"/>.</param>
-    public Chunk(PartRun run, OpenTransaction state, TableInfo[] tables, bool postponesOwnReferences)
+    public Chunk(PartRun run, TransactionState state, TableInfo[] tables, bool postponesOwnReferences)
     {
         OwnReferences = [.. tables.SelectMany(table => OwnReferencesOf(state.Draft!.View, table)).Select(ForeignKeyName.Of)];
         _postponed = postponesOwnReferences ? OwnReferences : [];
@@ -24,11 +24,11 @@ internal sealed class Chunk
         Array.ForEach(tables, run.Scope.AddTable);
     }
 
-    public OpenTransaction State { get; }
+    public TransactionState State { get; }
 
     public TableInfo[] Tables { get; }
 
-    public SqlTransaction Transaction { get; }
+    public TransactionAccess Transaction { get; }
 
     /// <summary>The <see cref="OwnReferencesOf"/> its tables.</summary>
     public ForeignKeyName[] OwnReferences { get; }

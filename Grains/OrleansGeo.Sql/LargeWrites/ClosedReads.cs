@@ -10,7 +10,7 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
     public const string BugTrustsLocks = "large-writes.trusts-locks";
 
     private readonly GatewayServices _core = sql.Core;
-    private readonly OpenTransaction _state = block.State;
+    private readonly TransactionState _state = block.State;
 
     /// <summary>Checks the reads that a move of the timestamp leaves to the commit: locked rows, and keys taken as free.</summary>
     public async Task CheckAsync(Func<Key, bool> isClosed)

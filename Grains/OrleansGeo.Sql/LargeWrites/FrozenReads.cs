@@ -23,7 +23,7 @@ internal sealed class FrozenReads
         State.Nearby = new(sql.Core, sql.Rows, KeptWrites.None) { IsRepetition = true };
     }
 
-    public OpenTransaction State { get; }
+    public TransactionState State { get; }
 
     /// <summary>Chooses a timestamp above all that is committed in the tables of a plan, and moves the block up to it.</summary>
     public async Task BeginAsync(RequestState scope, CatalogDraft draft, PartPlan plan)

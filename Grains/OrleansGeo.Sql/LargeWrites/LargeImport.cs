@@ -96,7 +96,7 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table
         ];
     }
 
-    private async ValueTask WriteAsync(SqlTransaction chunk, ImportedRow[] rows)
+    private async ValueTask WriteAsync(TransactionAccess chunk, ImportedRow[] rows)
     {
         foreach (var step in Map(rows).Chunk(StoreSink.FarStepRows))
         {

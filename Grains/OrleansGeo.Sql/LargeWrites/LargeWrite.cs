@@ -37,7 +37,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     public OpenCopy? Copy { get; init; }
 
     /// <summary>The transaction of the block, which knows the sequences that it has restarted.</summary>
-    public SqlTransaction OfBlock { get; private set; } = null!;
+    public TransactionAccess OfBlock { get; private set; } = null!;
 
     private LargeWriteProgress Progress => field ??= Copy?.Progress ?? new();
 
@@ -72,7 +72,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         }
         else
         {
-            result = (await new RequestRun(_run, new SqlTransaction(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
+            result = (await new RequestRun(_run, new TransactionAccess(_run, _reads.State)) { Large = this }.RunAsync()).Items[0];
         }
 
         if (_hasRowsWithoutStamp && _reads.State.Stamp is not null)
@@ -98,7 +98,8 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     /// <param name="changes">The changes.</param>
     /// <param name="thread">That thread.</param>
     /// <param name="apply">Applies some of them to a transaction.</param>
-    public async Task WriteAsync(IReadOnlyList<RowChange> changes, QueryThread thread, Func<SqlTransaction, RowChange[], ValueTask> apply)
+    public async Task WriteAsync(
+        IReadOnlyList<RowChange> changes, QueryThread thread, Func<TransactionAccess, RowChange[], ValueTask> apply)
     {
         _reads.Compact();
         if (!await TryStorePlainAsync(changes, thread))
@@ -115,7 +116,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     /// <param name="apply">Applies some of them to a transaction.</param>
     public async Task InsertAsync<T>(
         TableInfo table, IReadOnlyList<T> rows, QueryThread thread, Func<IReadOnlyList<T>, StepWrite[]> map,
-        Func<SqlTransaction, T[], ValueTask> apply)
+        Func<TransactionAccess, T[], ValueTask> apply)
     {
         if (!PlainInserts.Suits(CurrentOf(table)) || !await _inserts.TryStoreAsync(CurrentOf(table), map(rows), thread))
         {
@@ -124,7 +125,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     }
 
     private async Task WriteInChunksAsync<T>(
-        IReadOnlyList<T> changes, QueryThread thread, Func<SqlTransaction, T[], ValueTask> apply, Predicate<T> isInsert)
+        IReadOnlyList<T> changes, QueryThread thread, Func<TransactionAccess, T[], ValueTask> apply, Predicate<T> isInsert)
     {
         for (var (first, count, conflicts) = (0, changes.Count, 0); first < changes.Count;)
         {
@@ -142,7 +143,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             {
                 count = (some.Length + 1) / 2;
             }
-            catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error) && conflicts < ConflictsMax)
+            catch (StoreFailedException failure) when (TransactionAccess.IsConflict(failure.Error) && conflicts < ConflictsMax)
             {
                 conflicts++;
             }

@@ -59,7 +59,7 @@ internal static class LargeWriteRules
         table.Spec.Expiry is null ? null : Refusal($"the rows of \"{table.Spec.Name}\" expire");
 
     /// <summary>Returns the error that ends an ordinary statement with so many changes; null if it continues.</summary>
-    public static async Task<GeoError?> CheckAsync(PartRun run, OpenTransaction state, int changes, long bytes)
+    public static async Task<GeoError?> CheckAsync(PartRun run, TransactionState state, int changes, long bytes)
     {
         if (!MayApply(run.Request.Whole.Sql, run.Request.Part))
         {
@@ -82,7 +82,7 @@ internal static class LargeWriteRules
     /// waiting for longer than they would in PostgreSQL or than its commit would, and must not risk another error.
     /// </summary>
     public static async Task<bool> IsFasterAsync(
-        GatewayServices core, RowServices rows, PartRequest request, PartPlan plan, OpenTransaction state, bool isWhole)
+        GatewayServices core, RowServices rows, PartRequest request, PartPlan plan, TransactionState state, bool isWhole)
     {
         if (IsAlways(request) || plan.Queries is not [{ Command: "INSERT" or "COPY", WrittenTables: [var written] }])
         {

@@ -22,10 +22,10 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     private const int KeysAtOnce = 32_000;
 
     private readonly GatewayServices _core = sql.Core;
-    private readonly OpenTransaction _state = block.State;
+    private readonly TransactionState _state = block.State;
 
     /// <summary>True if the rows of a table can be stored before the commit.</summary>
-    public static bool IsPrivate(OpenTransaction state, TableInfo table) =>
+    public static bool IsPrivate(TransactionState state, TableInfo table) =>
         state.Draft is CatalogDraft own && own.Has(table.Id) && own.IsNew(table.Id)
         && (!state.Savepoints.All.Exists(one => one.Mark.Definitions.ContainsKey(table.Id)) || PlantedBug.Is(BugIgnoresSavepoints));
 
@@ -41,7 +41,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         LargeWriteRules.Refusal($"a deferred foreign key does not hold yet ({violation})");
 
     /// <summary>Makes the deferred checks of some foreign keys now, because their rows are about to leave the memory.</summary>
-    public async Task CheckDeferredAsync(OpenTransaction transaction, Predicate<ForeignKey> isDue)
+    public async Task CheckDeferredAsync(TransactionState transaction, Predicate<ForeignKey> isDue)
     {
         var enforcer = new ForeignKeyEnforcer(_core, sql.Rows.TransactionReads, sql.Rows.Reads);
         if (await enforcer.CheckDeferredAsync(scope, transaction, isDue) is { } fault)
@@ -108,7 +108,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     }
 
     /// <summary>Stores the writes of a transaction in some private tables. Returns null, or a key that was wrongly taken as free.</summary>
-    public async Task<Key?> StoreAsync(OpenTransaction transaction, TableInfo[] tables)
+    public async Task<Key?> StoreAsync(TransactionState transaction, TableInfo[] tables)
     {
         var spans = tables.SelectMany(static table => table.Partitions).Select(static one => one.Id).Order().Select(TableKeys.Span);
         var writes = spans.SelectMany(transaction.Writes.In).Select(one => RunWriteOf(transaction, one.Key, one.Value));
@@ -165,7 +165,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     }
 
     // Only an insert finds out whether a key is free.
-    private static KeyWrite? RunWriteOf(OpenTransaction transaction, Key key, WrittenRow row) => transaction.WriteOf(key, row) switch
+    private static KeyWrite? RunWriteOf(TransactionState transaction, Key key, WrittenRow row) => transaction.WriteOf(key, row) switch
     {
         { Kind: WriteKind.Delete } => KeyWrite.Nothing(key),
         { } put when row.Value is not null && transaction.Reads.Rows.GetValueOrDefault(key) is { IsAssumed: true } =>

@@ -75,7 +75,7 @@ internal sealed class LookupBatches(SqlServices sql)
             results.Add(0, ParserNotices.AddTo(result, statement), state.Changed);
         }
 
-        state.NoteSeen(SessionTransaction.SeenBy(_core, scope, hasWritten: false));
+        state.NoteSeen(StepDispatcher.SeenBy(_core, scope, hasWritten: false));
         state.NoteQueries(hasQueried: false, scope.Cost.RoundTrips);
         state.End(isCommitted: error is null);
         return BatchRun.Finish(scope, request.Batch, results.ToAnswer(state, _core.Host.Self.Id.Value));

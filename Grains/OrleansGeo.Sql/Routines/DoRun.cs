@@ -4,18 +4,18 @@ using OrleansGeo.Sql.Procedures;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Executes the code of a DO in an <see cref="OpenBlock"/>. Each statement of SQL in it has its own <see cref="OpenTransactionRunner"/>,
+/// Executes the code of a DO in an <see cref="OpenBlock"/>. Each statement of SQL in it has its own <see cref="BlockRunner"/>,
 /// so it can restart or become a large write. After an error the block has failed, so the earlier statements never commit.
 /// </summary>
 internal sealed class DoRun : ICallSite
 {
     private static readonly ScriptPart s_empty = Script.ParsePart("SELECT")[0];
 
-    private readonly OpenTransactionRunner _statement;
+    private readonly BlockRunner _statement;
     private readonly MemoryShare _memory;
     private readonly HlcTimestamp _began;
 
-    private DoRun(SqlServices sql, OpenTransactionRunner statement, PartRequest request, CallStack stack, MemoryShare memory)
+    private DoRun(SqlServices sql, BlockRunner statement, PartRequest request, CallStack stack, MemoryShare memory)
     {
         (Sql, _statement, Request, Stack, _memory) = (sql, statement, request, stack, memory);
         (Thread, _began) = (new(sql.Core.Host, isLight: false), request.StatementBegan!.Value);
@@ -29,14 +29,14 @@ internal sealed class DoRun : ICallSite
 
     public QueryThread Thread { get; }
 
-    public OpenTransaction Transaction => Block.State;
+    public TransactionState Transaction => Block.State;
 
     public OpenBlock Block => _statement.Block;
 
     public bool IsOneStatement => Request.Part.IsWithinStatement;
 
     /// <inheritdoc cref="BlockDefinition.RunAsync"/>
-    public static async Task<SqlResult> RunAsync(SqlServices sql, OpenTransactionRunner statement, PartRequest request, DoStatement code)
+    public static async Task<SqlResult> RunAsync(SqlServices sql, BlockRunner statement, PartRequest request, DoStatement code)
     {
         var routine = await sql.Planning.RunAsync(request.Scope, () => RoutineRunner.Of(code));
         request = request with { StatementBegan = request.StatementBegan ?? sql.Core.Defaults.Clock.Read() };

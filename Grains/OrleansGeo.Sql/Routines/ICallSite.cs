@@ -13,7 +13,7 @@ internal interface ICallSite
     QueryThread Thread { get; }
 
     /// <summary>Null if the code uses no rows, and so runs without a transaction.</summary>
-    OpenTransaction? Transaction { get; }
+    TransactionState? Transaction { get; }
 
     /// <summary>Null unless the transaction is that of a block.</summary>
     OpenBlock? Block { get; }

@@ -37,7 +37,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     public required QueryThread Thread { get; init; }
 
-    public OpenTransaction? Transaction => (reads as SqlTransaction)?.State;
+    public TransactionState? Transaction => (reads as TransactionAccess)?.State;
 
     public OpenBlock? Block => run.Statement?.Block;
 
@@ -150,7 +150,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         var began = WallTimes.Of(context.StatementUnixMicroseconds ?? context.NowUnixMicroseconds);
         if (run.Statement is { } caller)
         {
-            var statement = new OpenTransactionRunner(Sql, caller.Block, run.Scope, text) { Began = began, MayLeave = mayLeave };
+            var statement = new BlockRunner(Sql, caller.Block, run.Scope, text) { Began = began, MayLeave = mayLeave };
             var definitions = caller.Block.State.Definitions;
             var result = await caller.RunWithinAsync(statement, part);
             RequireSameTables(definitions, caller.Block.State.Definitions);
@@ -222,7 +222,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     // At READ COMMITTED, code that has taken a lock relies on all that the former holder has committed.
     private void FollowLocks()
     {
-        var hasNewLocks = (reads as SqlTransaction)?.Locks?.Transaction.TakeHasNewLocks() == true;
+        var hasNewLocks = (reads as TransactionAccess)?.Locks?.Transaction.TakeHasNewLocks() == true;
         if ((hasNewLocks || Stack.HasWaited) && Transaction is { Nearby: null } transaction && !PlantedBug.Is(BugIgnoresNewLocks)
             && Request.Whole.Sql.Connection is { } connection && SessionSettings.IsReadCommitted(connection.Settings))
         {

@@ -11,7 +11,7 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
 
     protected override void Accept(PartRequest request, PreparedPart prepared)
     {
-        if (reads is not SqlTransaction && !prepared.Plan.Tables.IsEmpty)
+        if (reads is not TransactionAccess && !prepared.Plan.Tables.IsEmpty)
         {
             throw SqlException.Unsupported("this use of a table by a function");
         }
@@ -23,7 +23,7 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
     {
         foreach (var table in prepared.Plan.Tables)
         {
-            var transaction = ((SqlTransaction)reads).State;
+            var transaction = ((TransactionAccess)reads).State;
             request.Scope.Schema.UseTablesOf(transaction);
             request.Scope.AddTable(table);
             StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(request.Scope, transaction, table));
@@ -34,7 +34,7 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
 
     protected override async ValueTask<SqlResult> ExecuteAsync(PartRun run)
     {
-        var own = reads is SqlTransaction caller ? new SqlTransaction(run, caller.State) { Locks = caller.Locks } : reads;
+        var own = reads is TransactionAccess caller ? new TransactionAccess(run, caller.State) { Locks = caller.Locks } : reads;
         return (await new RequestRun(run, own).RunAsync()).Items[0];
     }
 }

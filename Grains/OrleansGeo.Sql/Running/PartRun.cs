@@ -16,7 +16,7 @@ internal sealed record PartRun(SqlServices Sql, PartRequest Request, PreparedPar
     public Func<SqlResult, Task<GeoError?>>? Emit { get; init; }
 
     /// <summary>Null unless it is a statement of a block.</summary>
-    public OpenTransactionRunner? Statement { get; init; }
+    public BlockRunner? Statement { get; init; }
 
     public GatewayServices Core => Sql.Core;
 

@@ -2,7 +2,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Executes statements that only read, in the cheapest way that gives them one timestamp. A <see cref="Snapshot"/> for several calls asks
-/// all ranges of the tables first. If these are many, or in several regions, a <see cref="SqlTransaction"/> is tried before, which asks
+/// all ranges of the tables first. If these are many, or in several regions, a <see cref="TransactionAccess"/> is tried before, which asks
 /// only the ranges that it reads. It is given up after a conflict or many rows, so a query never fails because of a writer.
 /// </summary>
 internal sealed class QueryAttempts(PartRun run)
@@ -48,12 +48,12 @@ internal sealed class QueryAttempts(PartRun run)
 
     private async Task<GeoResult<SqlResults>?> TryTransactionAsync()
     {
-        var transaction = new SqlTransaction(run, mayAssume: false) { RowsReadMax = TransactionRowsMax };
+        var transaction = new TransactionAccess(run, mayAssume: false) { RowsReadMax = TransactionRowsMax };
         try
         {
             return transaction.Ok(await new RequestRun(run, transaction).RunAsync());
         }
-        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
+        catch (StoreFailedException failure) when (TransactionAccess.IsConflict(failure.Error))
         {
             return null;
         }

@@ -23,7 +23,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.BeginsOnNode) { Prolonged = run.Request.ProlongedScope };
     private readonly EvaluationContext _context = run.Prepared.Context;
-    private readonly SqlTransaction? _transaction = reads as SqlTransaction;
+    private readonly TransactionAccess? _transaction = reads as TransactionAccess;
     private GatewayCalls? _calls;
     private QueryCalls? _routines;
     private SessionContext? _session;

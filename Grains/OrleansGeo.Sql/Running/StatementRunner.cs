@@ -20,7 +20,7 @@ namespace OrleansGeo.Sql;
 /// </list>
 /// <para>
 /// The kind of transaction decides only how a statement moves, waits and reads, and what is retried after a conflict.
-/// <see cref="AutocommitRunner"/> retries the whole transaction, because its client has seen nothing. <see cref="OpenTransactionRunner"/>
+/// <see cref="AutocommitRunner"/> retries the whole transaction, because its client has seen nothing. <see cref="BlockRunner"/>
 /// restarts only the statement. <see cref="NestedRunner"/> leaves both to the calling statement.
 /// </para>
 /// <para>
@@ -69,7 +69,7 @@ internal abstract class StatementRunner<TResult>(SqlServices sql)
     protected async ValueTask<TResult> RunPlanAsync(PartRequest request, PreparedPart prepared, bool mayMove)
     {
         using var memory = sql.Memory.Open(request.Scope);
-        return await ExecuteAsync(new(sql, request, prepared, memory) { MayLeave = mayMove, Statement = this as OpenTransactionRunner });
+        return await ExecuteAsync(new(sql, request, prepared, memory) { MayLeave = mayMove, Statement = this as BlockRunner });
     }
 
     /// <summary>Takes the plan, or throws if this kind of transaction cannot run it.</summary>

@@ -15,7 +15,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private readonly BatchMachine _machine = new(request.Batch, sql.Core.Host.Self.Region, scope.Options.SignedIn);
     private AdvisoryBatch? _advisory;
 
-    private SessionTransaction Transaction => field ??= new(sql, scope, request, _machine.State);
+    private StepDispatcher Dispatcher => field ??= new(sql, scope, request, _machine.State);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<GeoResult<SqlBatchAnswer>> RunAsync()
@@ -96,7 +96,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         SessionAction.UsePrepared use => new(new PreparedStatements(sql, _machine).UseAsync(PartOf(use.Sql, use.Part), use.Statement)),
         SessionAction.UseCursor use => UseCursorAsync(use),
         SessionAction.Deallocate deallocate => DeallocateAsync(deallocate.Result),
-        SessionAction.RollBack => new(Transaction.RollBackAsync()),
+        SessionAction.RollBack => new(Dispatcher.RollBackAsync()),
         SessionAction.ReleaseRows release => ReleaseRowsAsync(release.Result),
         SessionAction.ReleaseTables release => new(sql.TableLocks.ReleaseAsync(release.Locks)),
         _ => throw new ArgumentOutOfRangeException(nameof(action)),
@@ -106,7 +106,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         (await sql.Scripts.ParseAsync(scope, text, isPart: true, SessionSettings.StatementTimeoutOf(_machine.State.Changed)))[0]);
 
     private async ValueTask UseCursorAsync(SessionAction.UseCursor use) =>
-        _machine.Completed(await new CursorStatements(sql, request, _machine.State, Transaction).ExecuteAsync(use));
+        _machine.Completed(await new CursorStatements(sql, request, _machine.State, Dispatcher).ExecuteAsync(use));
 
     private ValueTask DeallocateAsync(SqlResult result)
     {
@@ -124,7 +124,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
 
         var draft = run.Commit != CommitCause.None && _machine.State.Block.HasDraft ? _machine.State.Block.Transaction : null;
-        var outcomes = await (_advisory?.RunAsync(run, Transaction) ?? Transaction.RunAsync(run));
+        var outcomes = await (_advisory?.RunAsync(run, Dispatcher) ?? Dispatcher.RunAsync(run));
         if (outcomes.Restart?.Needs.HasFlag(StatementNeeds.TemporarySchema) == true && !_machine.State.IsReadOnly)
         {
             sql.Temporary.Prepare(_machine.State);
@@ -148,7 +148,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         Count(meter, run, outcomes);
         if (run.Queries is [{ Part.Cursor: { } cursor }] && outcomes is { Error: null, Restart: null })
         {
-            outcomes = await new CursorDeclaration(sql, request, _machine.State, cursor).FinishAsync(Transaction, run, outcomes);
+            outcomes = await new CursorDeclaration(sql, request, _machine.State, cursor).FinishAsync(Dispatcher, run, outcomes);
         }
 
         _machine.Ran(run, outcomes);
@@ -175,7 +175,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         var (meter, result) = (new WorkMeter(sql.Core, scope), default(SqlResult));
         try
         {
-            return result = await Transaction.DefineAsync(define);
+            return result = await Dispatcher.DefineAsync(define);
         }
         finally
         {
@@ -262,13 +262,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask LockTablesAsync(SessionAction.LockTables locking)
     {
         locking = locking with { Query = _advisory?.WithClaim(locking.Query) ?? locking.Query };
-        var run = new LockTableRun(sql, _machine.State, Transaction, RequestOf(locking.Sql));
+        var run = new LockTableRun(sql, _machine.State, Dispatcher, RequestOf(locking.Sql));
         _machine.Completed(await CountAsync(locking.Statement, part => run.RunAsync(part, locking)));
     }
 
     private async ValueTask ReleaseRowsAsync(SqlResult result)
     {
-        StepErrors.Require((await Transaction.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
+        StepErrors.Require((await Dispatcher.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
         _machine.Completed(result);
     }
 

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// Executes one LOCK TABLE. The transaction closes the tables, which keeps all others out. Until all nodes are upgraded, the block also
 /// takes their records in <see cref="TableLocks"/>, because a block of an older node may have only these.
 /// </summary>
-internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionTransaction transaction, ExecuteSql request)
+internal sealed class LockTableRun(SqlServices sql, SessionState state, StepDispatcher dispatcher, ExecuteSql request)
 {
     /// <summary>Test builds only: a block takes records although all nodes are upgraded.</summary>
     public const string BugTakesRecords = "drafts.lock-takes-records";
@@ -60,7 +60,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, SessionT
 
     private async Task StepAsync(SessionAction.LockTables action)
     {
-        if ((await transaction.RunAsync(new([action.Query], CommitCause.None, MayStream: false))).Error is { } error)
+        if ((await dispatcher.RunAsync(new([action.Query], CommitCause.None, MayStream: false))).Error is { } error)
         {
             throw new StoreFailedException(SqlErrors.InText(error, request.Sql.Text, action.Query.Start));
         }

@@ -7,8 +7,8 @@ namespace OrleansGeo.Sql;
 /// <summary>The block of a query whose result is sent in pieces.</summary>
 /// <param name="Copy">A copy of its transaction, which only the query uses.</param>
 /// <param name="OnPiece">Called for each piece.</param>
-/// <param name="LockedRows">See <see cref="SqlTransaction.LockedRows"/>.</param>
-internal sealed record StreamedBlock(OpenTransaction Copy, Action? OnPiece, HashSet<Key>? LockedRows);
+/// <param name="LockedRows">See <see cref="TransactionAccess.LockedRows"/>.</param>
+internal sealed record StreamedBlock(TransactionState Copy, Action? OnPiece, HashSet<Key>? LockedRows);
 
 /// <summary>
 /// The queries of connections whose results are too large for one answer. Such a query runs at one timestamp, on the called node or on that
@@ -161,7 +161,7 @@ internal sealed class ResultStreams(SqlServices sql)
             SqlResults results;
             if (block is not null)
             {
-                results = await new RequestRun(run, new SqlTransaction(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync();
+                results = await new RequestRun(run, new TransactionAccess(run, block.Copy) { LockedRows = block.LockedRows }).RunAsync();
             }
             else
             {

@@ -50,7 +50,7 @@ internal static class CommitActions
             Connection = new(EvaluationContext.DefaultUser, settings, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []),
         };
         scope.Schema.Draft = block.Draft;
-        var (_, error) = await new OpenTransactionRunner(sql, block, scope, text).RunAsync(parsed: null);
+        var (_, error) = await new BlockRunner(sql, block, scope, text).RunAsync(parsed: null);
         return error is null ? null : error with { Facts = error.Facts?.Remove(SqlFacts.Position) };
     }
 }

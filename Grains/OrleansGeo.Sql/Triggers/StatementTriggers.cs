@@ -52,7 +52,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
     public void End(TriggeredWrite write, PendingChanges changes) => _queue.NoteEnd(ChangeOf(write), changes.Count - 1);
 
     /// <summary>Enforces the foreign keys, and fires the AFTER triggers. Call it when the transaction has all changes.</summary>
-    public async ValueTask FinishAsync(SqlTransaction transaction)
+    public async ValueTask FinishAsync(TransactionAccess transaction)
     {
         if (transaction.HasUncheckedWrites)
         {

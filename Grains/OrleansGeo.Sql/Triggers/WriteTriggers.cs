@@ -19,15 +19,15 @@ internal sealed class WriteTriggers : ITriggerRun
 
     private readonly SqlServices _sql;
     private readonly PartRequest _request;
-    private readonly OpenTransaction _state;
-    private (PartRun Run, SqlTransaction Transaction, TriggerQueue Queue)? _statement;
+    private readonly TransactionState _state;
+    private (PartRun Run, TransactionAccess Transaction, TriggerQueue Queue)? _statement;
 
     /// <summary>Continues the triggers of a statement.</summary>
-    public WriteTriggers(PartRun run, SqlTransaction transaction, TriggerQueue queue) =>
+    public WriteTriggers(PartRun run, TransactionAccess transaction, TriggerQueue queue) =>
         (_sql, _request, _state, _statement) = (run.Sql, run.Request, transaction.State, (run, transaction, queue));
 
     /// <summary>Begins those of a request. Its commit then carries the versions of all tables that they use.</summary>
-    public WriteTriggers(SqlServices sql, RequestState scope, OpenTransaction state, SqlConnection? connection = null)
+    public WriteTriggers(SqlServices sql, RequestState scope, TransactionState state, SqlConnection? connection = null)
     {
         (_sql, _state) = (sql, state);
         var text = s_text with { Connection = connection };
@@ -157,7 +157,7 @@ internal sealed class WriteTriggers : ITriggerRun
         }
     }
 
-    private async Task<(PartRun, SqlTransaction, TriggerQueue)> PrepareAsync(MemoryShare memory)
+    private async Task<(PartRun, TransactionAccess, TriggerQueue)> PrepareAsync(MemoryShare memory)
     {
         var run = new PartRun(_sql, _request, await _sql.Preparer.PrepareAsync(_request), memory);
         var session = new SessionContext(_request, run.Prepared, holder: null);

@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// <param name="thread">The thread of the statement.</param>
 /// <param name="newest">A transaction with the newest rows, and with the writes before the statement.</param>
 /// <param name="sink">The sink of that transaction.</param>
-internal sealed class ConcurrentInserts(QueryThread thread, SqlTransaction newest, StoreSink sink)
+internal sealed class ConcurrentInserts(QueryThread thread, TransactionAccess newest, StoreSink sink)
 {
     private const int RowsPerRead = 1_000;
 

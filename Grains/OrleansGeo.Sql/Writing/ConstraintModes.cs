@@ -17,7 +17,7 @@ internal sealed class ConstraintModes(PartRun run, PreparedQuery query)
     /// <param name="transaction">Null for statements that write nothing, and are not in an open block.</param>
     /// <exception cref="SqlException">A name is wrong.</exception>
     /// <exception cref="StoreFailedException">A deferred check has failed.</exception>
-    public async Task<SqlResult> SetAsync(SqlTransaction? transaction)
+    public async Task<SqlResult> SetAsync(TransactionAccess? transaction)
     {
         HashSet<ForeignKeyName>? keys = null;
         if (!_syntax.Names.IsEmpty)

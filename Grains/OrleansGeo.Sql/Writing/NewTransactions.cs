@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql;
 internal static class NewTransactions
 {
     /// <summary>Returns a transaction that has read and written nothing.</summary>
-    public static OpenTransaction Begin(GatewayServices core, string database, bool mayAssume) =>
+    public static TransactionState Begin(GatewayServices core, string database, bool mayAssume) =>
         new(new(core.Host.Self.Id, 0, []), database, new())
         {
             Limits = PlantedBug.Is(LargeWriteRules.SmallTransactions) ? TransactionLimits.OfStatements with { RowsMax = 8 }
@@ -14,7 +14,7 @@ internal static class NewTransactions
         };
 
     /// <summary>Returns a transaction that has read nothing, and has the tables and the writes of another. It must not commit.</summary>
-    public static OpenTransaction BeginBeside(OpenTransaction other, bool mayAssume) => new(other.Handle, other.Database, new())
+    public static TransactionState BeginBeside(TransactionState other, bool mayAssume) => new(other.Handle, other.Database, new())
     {
         Limits = TransactionLimits.OfStatements.Beyond(other.Writes),
         MayAssume = mayAssume,

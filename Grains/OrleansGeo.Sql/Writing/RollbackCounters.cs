@@ -10,10 +10,10 @@ namespace OrleansGeo.Sql;
 /// <param name="core">The gateway.</param>
 /// <param name="transaction">The transaction.</param>
 /// <param name="present">The counter that hands out the values.</param>
-internal sealed class RollbackCounters(GatewayServices core, OpenTransaction transaction, SequenceCounter present)
+internal sealed class RollbackCounters(GatewayServices core, TransactionState transaction, SequenceCounter present)
 {
     /// <summary>True if a rollback may return to another counter.</summary>
-    public static bool MayExist(OpenTransaction transaction, SequenceCounter present) =>
+    public static bool MayExist(TransactionState transaction, SequenceCounter present) =>
         (transaction.Draft is not null && present.Table.Lineage is not null)
         || (transaction.Savepoints.Count > 0 && transaction.Writes.ContainsKey(present.Key));
 

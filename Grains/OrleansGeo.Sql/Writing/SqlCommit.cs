@@ -4,7 +4,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>Commits the transaction of a request or of a block.</summary>
-internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestState scope, OpenTransaction state)
+internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestState scope, TransactionState state)
 {
     /// <summary>Test builds only: a client can cancel a commit that other transactions follow.</summary>
     public const string BugCancelsMember = "pipelines.cancels-member";
@@ -13,7 +13,7 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     private const int KeysOnThreadMax = 256;
 
     /// <summary>The locks of the transaction; null if it takes none.</summary>
-    public LockingTransaction? Locks { get; init; }
+    public TransactionLocks? Locks { get; init; }
 
     /// <summary>True if a statement would have written or locked the rows that it has searched for, even if it has found none.</summary>
     public bool HasTriedToChange { get; init; }

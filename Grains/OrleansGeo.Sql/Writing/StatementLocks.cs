@@ -4,15 +4,15 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Chooses the keys that the statements of a <see cref="SqlTransaction"/> lock: those of the rows that they change or select FOR UPDATE,
+/// Chooses the keys that the statements of a <see cref="TransactionAccess"/> lock: those of the rows that they change or select FOR UPDATE,
 /// and those of new rows and new unique values. Each method returns the error that ends the statement, or null.
 /// </summary>
-internal sealed class StatementLocks(GatewayServices core, RowServices services, OpenTransaction state, LockHolder holder)
+internal sealed class StatementLocks(GatewayServices core, RowServices services, TransactionState state, LockHolder holder)
 {
     private readonly TransactionRowLocator _locator = new(core, new(core, services.TransactionReads));
     private LockStrength? _candidates;
 
-    public LockingTransaction Transaction { get; } = new(core, new(core, services.TransactionReads), state, holder);
+    public TransactionLocks Transaction { get; } = new(core, new(core, services.TransactionReads), state, holder);
 
     /// <summary>True while a read runs that locks the rows which it finds by a unique key, because the statement will need them.</summary>
     public bool LocksWhileReading => _candidates is not null;
@@ -201,7 +201,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
 }
 
 /// <summary>The calls of one read of a plan, in a transaction that takes locks.</summary>
-internal sealed class LockingReads(SqlTransaction reads, StatementLocks locks, RowLocking locking, LockStrength? strength)
+internal sealed class LockingReads(TransactionAccess reads, StatementLocks locks, RowLocking locking, LockStrength? strength)
     : IStoreReads, IFragmentReads
 {
     public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);

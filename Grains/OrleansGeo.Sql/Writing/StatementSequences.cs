@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// </summary>
 /// <param name="run">The request.</param>
 /// <param name="transaction">Null for statements that write no table.</param>
-internal sealed class StatementSequences(PartRun run, SqlTransaction? transaction)
+internal sealed class StatementSequences(PartRun run, TransactionAccess? transaction)
 {
     public async Task<long[]> NextAsync(TableInfo table, int column, int count)
     {
@@ -101,7 +101,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     }
 
     // The commit sets the next value.
-    private static void Restart(OpenTransaction state, SequenceCounter counter) => state.Writes = state.Writes.With(
+    private static void Restart(TransactionState state, SequenceCounter counter) => state.Writes = state.Writes.With(
         counter.Key, new(counter.Table, [], SequenceCounter.Encode(counter.Sequence.Start), state.Writes.NextOrder) { IsEntry = true });
 
     // Null unless the transaction has restarted the sequence.

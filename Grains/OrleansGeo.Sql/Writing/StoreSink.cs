@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 /// <param name="thread">The thread of the statement.</param>
 /// <param name="transaction">Null for statements that change only sequences.</param>
 /// <param name="statements">The execution to which the statement belongs.</param>
-internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction, RequestRun statements) : IRowSink
+internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAccess? transaction, RequestRun statements) : IRowSink
 {
     /// <summary>The rows of a step that may have to ask other regions for its rows, keys and unique values.</summary>
     public const int FarStepRows = 1_000;
@@ -121,7 +121,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     private TableInfo InfoOf(SqlTable table) => statements.Large?.CurrentOf(StoreCatalog.InfoOf(table)) ?? StoreCatalog.InfoOf(table);
 
-    private ValueTask ApplyToChunkAsync(SqlTransaction chunk, RowChange[] changes) =>
+    private ValueTask ApplyToChunkAsync(TransactionAccess chunk, RowChange[] changes) =>
         new StoreSink(run, thread, chunk, statements).ApplyAsync(changes);
 
     private async ValueTask ApplyMergeAsync(IReadOnlyList<RowChange> changes)
@@ -131,7 +131,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         {
             await ApplyAsync(changes);
         }
-        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
+        catch (StoreFailedException failure) when (TransactionAccess.IsConflict(failure.Error))
         {
             var newest = await OnGatewayAsync(() => Task.FromResult(transaction.Beside(run, before)));
             await new ConcurrentInserts(thread, newest, new(run, thread, newest, statements)).CheckAsync(changes);
@@ -220,7 +220,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         return await unobstructed.FindToUpdateAsync(table, keys);
     }
 
-    private SqlTransaction Unobstructed()
+    private TransactionAccess Unobstructed()
     {
         StepErrors.Require(statements.Obstacle());
         return transaction!;

@@ -23,7 +23,7 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
 
     public bool IsDivided => isDivided;
 
-    /// <inheritdoc cref="SqlTransaction.ShowsResults"/>
+    /// <inheritdoc cref="TransactionAccess.ShowsResults"/>
     public bool ShowsResults { get; init; }
 
     /// <summary>Adds changes.</summary>
@@ -43,7 +43,7 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
                     _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = secret });
                     break;
                 case RowChange.Update update:
-                    Add(update, _layout.AsStored(keys[next]), stored[next++] ?? throw SqlTransaction.WrongAssumption());
+                    Add(update, _layout.AsStored(keys[next]), stored[next++] ?? throw TransactionAccess.WrongAssumption());
                     break;
                 default:
                     Remove(RowHandles.KeyOf(((RowChange.Delete)change).Row));

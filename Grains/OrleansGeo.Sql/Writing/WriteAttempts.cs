@@ -141,7 +141,7 @@ internal sealed class WriteAttempts(PartRun run)
             state.FirstReads.Pinned = BlockSnapshot.PinnableOf(run.Core.View, run.Prepared.Plan.Tables, snapshot).ToHashSet();
         }
 
-        var transaction = new SqlTransaction(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
+        var transaction = new TransactionAccess(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
         var locking = transaction.Locks?.Transaction;
         locking?.BeginStatement(ForgetsQueries);
         locking?.AdoptLocks();
@@ -168,7 +168,7 @@ internal sealed class WriteAttempts(PartRun run)
         {
             return await GiveWayAsync(failure.Error);
         }
-        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
+        catch (StoreFailedException failure) when (TransactionAccess.IsConflict(failure.Error))
         {
             _conflict = failure.Error;
             return null;
@@ -222,7 +222,7 @@ internal sealed class WriteAttempts(PartRun run)
         return run.Scope.Fail<SqlResults>(deadlock);
     }
 
-    private async Task<GeoResult<SqlResults>?> FailAsync(SqlTransaction failed, GeoError error)
+    private async Task<GeoResult<SqlResults>?> FailAsync(TransactionAccess failed, GeoError error)
     {
         // After a wrong assumption, the true error is an earlier one.
         if (failed.HasAssumed && error.Kind != GeoErrorKind.TooLarge)
@@ -258,7 +258,7 @@ internal sealed class WriteAttempts(PartRun run)
         && await run.Core.RefreshSystemAsync(run.Scope) is null
         && run.Prepared.Plan.Tables.Any(table => run.Core.View.TableOf(table.Id)?.Info.SchemaVersion != table.SchemaVersion);
 
-    private async Task<GeoResult<SqlResults>?> CommitAsync(SqlTransaction transaction, SqlOutcome outcome, long resultBytes)
+    private async Task<GeoResult<SqlResults>?> CommitAsync(TransactionAccess transaction, SqlOutcome outcome, long resultBytes)
     {
         var (name, anchor) = (_name, default(Key?));
         if (name.IsSome)
@@ -286,7 +286,7 @@ internal sealed class WriteAttempts(PartRun run)
         if (error is not null)
         {
             _conflict = error;
-            return SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error));
+            return TransactionAccess.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error));
         }
 
         // This attempt may find its own record, which can lack the results.

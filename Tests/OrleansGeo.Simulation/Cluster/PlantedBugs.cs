@@ -102,7 +102,7 @@ internal static class PlantedBugs
         new(Schema.ColumnChanges.BugKeepsCounter, Scenario.Swarm, 4),
         new(Sql.StatementOrigins.BugPlansAgain, Scenario.Swarm, 6),
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm, 3),
-        new(Sql.SqlTransaction.BugLeavesExpiredRows, Scenario.Swarm, 8),
+        new(Sql.TransactionAccess.BugLeavesExpiredRows, Scenario.Swarm, 8),
         new(RangeLocks.BugFindsNoLoss, Scenario.Swarm, 12),
         new(Schema.Operations.JobWaits.BugHidesWaits, Scenario.Swarm),
         new(Localities.LockedTableReads.BugWaits, Scenario.Swarm),

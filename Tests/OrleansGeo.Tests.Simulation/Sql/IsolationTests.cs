@@ -13,7 +13,7 @@ public sealed class IsolationTests
     private const string Next = "SELECT id FROM items WHERE n = 0 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED";
 
     [Fact]
-    [ShowsPlantedBug(LockingTransaction.BugKeepsSnapshot, "a statement has missed a commit")]
+    [ShowsPlantedBug(TransactionLocks.BugKeepsSnapshot, "a statement has missed a commit")]
     public void Each_statement_of_read_committed_sees_all_earlier_commits()
     {
         var story = new LockStory();
@@ -25,7 +25,7 @@ public sealed class IsolationTests
     }
 
     [Fact]
-    [ShowsPlantedBug(LockingTransaction.BugRestartsUnchecked, "a write depends on an outdated sum")]
+    [ShowsPlantedBug(TransactionLocks.BugRestartsUnchecked, "a write depends on an outdated sum")]
     public void Serializable_repeats_its_reads_and_fails_if_it_must_write_after_their_change()
     {
         var story = new LockStory();

@@ -253,7 +253,7 @@ public sealed class OptimisticTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(OpenTransactionRunner.BugReportsStaleErrors, "an outdated row has caused an error")]
+    [ShowsPlantedBug(BlockRunner.BugReportsStaleErrors, "an outdated row has caused an error")]
     public void A_constraint_fails_only_on_the_newest_rows()
     {
         Must("CREATE TABLE parts (id int PRIMARY KEY, item bigint REFERENCES items)");
@@ -273,7 +273,7 @@ public sealed class OptimisticTests
     [Long]
     [InlineData($"{Read} FOR UPDATE")]
     [InlineData(Add)]
-    [ShowsPlantedBug(LockingTransaction.BugTakesNoLateLocks, "a commit has passed a lock", $"{Read} FOR UPDATE")]
+    [ShowsPlantedBug(TransactionLocks.BugTakesNoLateLocks, "a commit has passed a lock", $"{Read} FOR UPDATE")]
     public void A_commit_waits_for_the_holder_of_its_row_and_sees_its_writes(string locking)
     {
         const string Count = "SELECT count(*) FROM bookings";

@@ -160,7 +160,7 @@ public sealed class RowLockTests
     [InlineData(ReadCommitted, Increment)]
     [InlineData(Serializable, "SELECT n FROM items WHERE id = 1 FOR UPDATE")]
     [InlineData(ReadCommitted, "SELECT n FROM items WHERE id = 1 FOR UPDATE; INSERT INTO zonal VALUES ('a', 'b')")]
-    [ShowsPlantedBug(LockingTransaction.BugTrustsLocks, "the commit has relied on a lost lock", Serializable, Increment)]
+    [ShowsPlantedBug(TransactionLocks.BugTrustsLocks, "the commit has relied on a lost lock", Serializable, Increment)]
     [ShowsPlantedBug(StatementReads.BugForgetsAll, "the commit has relied on a lost lock", ReadCommitted, Increment)]
     public void A_lock_that_is_lost_with_its_leaseholder_costs_a_conflict(string level, string statements)
     {

@@ -114,7 +114,7 @@ public sealed class SqlWriteTests
     }
 
     [Fact]
-    [ShowsPlantedBug(OpenTransaction.BugTrustsAssumed, "a duplicate key was accepted")]
+    [ShowsPlantedBug(TransactionState.BugTrustsAssumed, "a duplicate key was accepted")]
     public void An_insert_of_an_existing_key_fails_although_the_request_deletes_it()
     {
         _host.CreateItems("regional");

@@ -69,7 +69,7 @@ public sealed class OpenTransactionQuotaTests
     public void Counted_bytes_match_the_allocated_memory(int keyChars)
     {
         const int Rows = 5_000;
-        var transaction = new OpenTransaction(new(new(1), 1, []), "geo", new());
+        var transaction = new TransactionState(new(new(1), 1, []), "geo", new());
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < Rows; i++)
         {

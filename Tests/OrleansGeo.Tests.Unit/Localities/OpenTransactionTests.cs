@@ -8,7 +8,7 @@ public sealed class OpenTransactionTests
     private static readonly byte[] s_secret = [1, 2, 3, 4, 5, 6, 7, 8];
     private static readonly TransactionHandle s_handle = new(new(3), 77, [.. Enumerable.Range(0, 16).Select(i => (byte)i)]);
 
-    private static OpenTransaction Begun() => new(s_handle, "geo", new());
+    private static TransactionState Begun() => new(s_handle, "geo", new());
 
     private static KeySpan Span(byte from, byte to) => new(new([from]), new([to]));
 

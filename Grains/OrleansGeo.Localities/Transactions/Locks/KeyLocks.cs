@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// no more of the row.
 /// </summary>
 internal sealed class KeyLocks(
-    GatewayServices core, OpenReads reads, OpenTransaction transaction, LockHolder holder, LockingTransaction rows, StatementLockSet locks)
+    GatewayServices core, OpenReads reads, TransactionState transaction, LockHolder holder, TransactionLocks rows, StatementLockSet locks)
 {
     /// <summary>Test builds only: a statement that has waited for a child seeks children at its earlier timestamp.</summary>
     public const string BugMissesNewChildren = "foreign-keys.misses-awaited-child";

@@ -62,7 +62,7 @@ internal sealed class RecentCommits(GatewayServices core)
     public void End(KeptWrites kept) => _open.Remove(kept.Number);
 
     /// <summary>Keeps the writes of a transaction that has committed. Returns false if they must not or cannot be kept.</summary>
-    public bool TryKeep(OpenTransaction transaction, HlcTimestamp at)
+    public bool TryKeep(TransactionState transaction, HlcTimestamp at)
     {
         // The leaseholders show the newest parents, whatever the timestamp of the transaction is.
         if (transaction.Nearby!.HasEnded && !PlantedBug.Is(BugKeepsWithNewerParents))

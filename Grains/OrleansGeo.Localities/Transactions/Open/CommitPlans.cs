@@ -10,7 +10,7 @@ internal static class CommitPlans
     /// </summary>
     /// <param name="transaction">The transaction.</param>
     /// <param name="anchor">A key without a row, beside which the record of the request is stored; null for the first written key.</param>
-    public static WritePlan Plan(this OpenTransaction transaction, Key? anchor = null)
+    public static WritePlan Plan(this TransactionState transaction, Key? anchor = null)
     {
         (ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks) = transaction.Patch is { } patch
             ? ([patch], [new(patch.Key, Precondition.Exists, null, false)])
@@ -26,7 +26,7 @@ internal static class CommitPlans
     /// Returns the spans that the commit has to check. Rows that it has also read on their own and writes are left out, unless they are
     /// many: a conflict on such a row is then found by its write, which gives the next attempt a position in the queue.
     /// </summary>
-    public static ImmutableArray<KeySpan> SpansToCommit(this OpenTransaction transaction)
+    public static ImmutableArray<KeySpan> SpansToCommit(this TransactionState transaction)
     {
         var (pieces, countMax) = (new List<KeySpan>(), transaction.Limits.RefreshedSpansMax);
         foreach (var span in transaction.Reads.Spans.All)
@@ -49,7 +49,7 @@ internal static class CommitPlans
     }
 
     // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.
-    private static ImmutableArray<KeyWrite> WritesOf(OpenTransaction transaction)
+    private static ImmutableArray<KeyWrite> WritesOf(TransactionState transaction)
     {
         var (buffer, locked) = (transaction.Writes, transaction.Reads.LockedRows);
         Key? busiest = locked.Count == 0 ? null : locked.MaxBy(key => (transaction.Reads.Rows[key].Version, buffer.Find(key)?.Order, key));
@@ -68,7 +68,7 @@ internal static class CommitPlans
         return ImmutableCollectionsMarshal.AsImmutableArray(writes);
     }
 
-    private static ImmutableArray<KeyCheck> ChecksOf(OpenTransaction transaction)
+    private static ImmutableArray<KeyCheck> ChecksOf(TransactionState transaction)
     {
         var checks = ImmutableArray.CreateBuilder<KeyCheck>(transaction.Reads.Rows.Count);
         foreach (var (key, row) in transaction.Reads.Rows)

@@ -11,12 +11,12 @@ internal sealed class OpenBody : ITransactionBody
 
     private readonly GatewayServices _core;
     private readonly OpenReads _reads;
-    private readonly OpenTransaction _transaction;
+    private readonly TransactionState _transaction;
     private readonly bool _writesReadRow;
     private bool _wasCalled;
     private GeoError? _conflict;
 
-    public OpenBody(GatewayServices core, OpenReads reads, OpenTransaction transaction, Key? anchor = null)
+    public OpenBody(GatewayServices core, OpenReads reads, TransactionState transaction, Key? anchor = null)
     {
         (_core, _reads, _transaction) = (core, reads, transaction);
         Invariant.Holds(transaction.Writes is { Unchecked.IsEmpty: true, Deferred.Pending.IsEmpty: true });

@@ -26,7 +26,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
     /// <summary>Reads stored rows by key, at the transaction's timestamp. They are added to the transaction's reads.</summary>
     public async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
-        RequestState scope, OpenTransaction transaction, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows)
+        RequestState scope, TransactionState transaction, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows)
     {
         var (found, unknown, added) = (new Dictionary<Key, FoundValue>(rows.Count), default(List<Key>), 0);
         foreach (var (key, _) in rows)
@@ -70,7 +70,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
     /// <summary>Does the same for one stored key. The table and the values of the key name the row in errors.</summary>
     public async ValueTask<(FoundValue? Found, GeoError? Error)> ReadAsync(
-        RequestState scope, OpenTransaction transaction, Key place, string table, ImmutableArray<Datum> key)
+        RequestState scope, TransactionState transaction, Key place, string table, ImmutableArray<Datum> key)
     {
         if (transaction.Reads.TryUseKept(place))
         {
@@ -86,7 +86,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     /// Checks whether all reads are valid at a later timestamp, or also now. Returns null, or the error that ends the transaction.
     /// </summary>
     public async Task<GeoError?> RefreshAsync(
-        RequestState scope, OpenTransaction transaction, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
+        RequestState scope, TransactionState transaction, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
     {
         var (changed, writer) = (default(Key?), default(OtherWriter));
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
@@ -121,7 +121,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     }
 
     /// <summary>Moves the timestamp of a transaction up. Returns null, or the error that ends the transaction.</summary>
-    public async Task<GeoError?> MoveTimestampAsync(RequestState scope, OpenTransaction transaction, HlcTimestamp to)
+    public async Task<GeoError?> MoveTimestampAsync(RequestState scope, TransactionState transaction, HlcTimestamp to)
     {
         core.Host.TryObserve(to);
         if (to >= transaction.Reads.ExpiresAt)
@@ -148,7 +148,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     /// Lets a transaction read a table that may have got its first rows after its timestamp. Returns null, or the error that ends it.
     /// <see cref="NearbyReads"/> does that for every change of a table.
     /// </summary>
-    public async ValueTask<GeoError?> ReachAsync(RequestState scope, OpenTransaction transaction, TableInfo table)
+    public async ValueTask<GeoError?> ReachAsync(RequestState scope, TransactionState transaction, TableInfo table)
     {
         if (transaction.Nearby is null && transaction.ReadAt < table.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled))
         {
@@ -160,13 +160,13 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
     /// <summary>Does <see cref="TransactionReads.ReadRangesAsync"/> at the replicas from which a transaction reads.</summary>
     public Task<RangeReads> ReadRangesAsync(
-        RequestState scope, OpenTransaction transaction, Key[] keys, HlcTimestamp at, Func<Key, HlcTimestamp> upTo) =>
+        RequestState scope, TransactionState transaction, Key[] keys, HlcTimestamp at, Func<Key, HlcTimestamp> upTo) =>
         transaction.Nearby is { HasEnded: false } nearby
             ? nearby.ReadAsync(scope, keys, at)
             : transactionReads.ReadRangesAsync(scope, keys, at, upTo);
 
     /// <summary>Sends a scan to the replica from which a transaction reads.</summary>
-    public Task<CallEnd> ScanRangeAsync(RequestState scope, OpenTransaction transaction, RangeOperation.TransactionalScan scan)
+    public Task<CallEnd> ScanRangeAsync(RequestState scope, TransactionState transaction, RangeOperation.TransactionalScan scan)
     {
         if (transaction.Nearby is { HasEnded: false } nearby)
         {
@@ -177,7 +177,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     }
 
     private static Dictionary<Key, FoundValue> HideExpired(
-        RequestState scope, OpenTransaction transaction, Dictionary<Key, FoundValue> rows)
+        RequestState scope, TransactionState transaction, Dictionary<Key, FoundValue> rows)
     {
         return rows.Keys.Order().ToDictionary(static key => key, key => Visible(rows[key]));
 
@@ -206,7 +206,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     }
 
     // Only SQL reads more rows than a client may, and nothing else uses its transaction meanwhile.
-    private Task<ReadSet> AllReadsAsync(OpenTransaction transaction) => transaction.Reads.Rows.Count > GeoLimits.TransactionReadsMax
+    private Task<ReadSet> AllReadsAsync(TransactionState transaction) => transaction.Reads.Rows.Count > GeoLimits.TransactionReadsMax
         ? core.Host.ScanBesideAsync(transaction.Reads.ToRefresh)
         : Task.FromResult(transaction.Reads.ToRefresh());
 
@@ -218,7 +218,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
     /// <summary>Reads stored rows at the transaction's timestamp, without adding them to its reads.</summary>
     public async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadStoredAsync(
-        RequestState scope, OpenTransaction transaction, Key[] keys)
+        RequestState scope, TransactionState transaction, Key[] keys)
     {
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>Makes single calls for the scans of an open transaction, at the timestamp that <see cref="OpenReads"/> explains.</summary>
-internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, OpenTransaction transaction)
+internal sealed class OpenScanCalls(GatewayServices core, OpenReads reads, TransactionState transaction)
 {
     /// <summary>Returns the part of a span that an answer has read.</summary>
     public static KeySpan Covered(KeySpan span, KeySpan? resume, bool descending) =>

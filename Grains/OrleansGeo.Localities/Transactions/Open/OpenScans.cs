@@ -18,7 +18,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
     /// Returns the part of each span that is left.
     /// </summary>
     public async Task<(KeySpan?[] Left, GeoError? Error)> ScanAsync(
-        RequestState scope, OpenTransaction transaction, IReadOnlyList<(ScanPageBuilder Page, KeySpan Span)> scans)
+        RequestState scope, TransactionState transaction, IReadOnlyList<(ScanPageBuilder Page, KeySpan Span)> scans)
     {
         // The transaction depends only on the life of rows that it sees. One of them may have expired while other partitions were read.
         Key? expired = null;
@@ -60,7 +60,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
 
     // Reads the next range of each scan, in each of its partitions.
     private async Task<(KeySpan?[]? Left, GeoError? Error)> FillAsync(
-        RequestState scope, OpenTransaction transaction, (ScanPageBuilder Page, KeySpan Span)[] scans)
+        RequestState scope, TransactionState transaction, (ScanPageBuilder Page, KeySpan Span)[] scans)
     {
         var rowsMax = Math.Max(1, GeoLimits.PageRowsMax / scans.Length);
         var places =
@@ -96,7 +96,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         return ([.. scans.Zip(answers, (scan, answer) => scan.Page.Take(answer.Rows, answer.Resume, scan.Span, seen))], null);
     }
 
-    private GeoError? ConfirmEntries(OpenTransaction transaction, IEnumerable<Place> places, Dictionary<Key, FoundValue> rows)
+    private GeoError? ConfirmEntries(TransactionState transaction, IEnumerable<Place> places, Dictionary<Key, FoundValue> rows)
     {
         var unique = new OpenUniqueReads(core, reads, transaction);
         foreach (var place in places)
@@ -117,7 +117,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
     }
 
     // Each round completes at least the place with the latest answer, or moves past the expiry of its rows once.
-    private async Task<GeoError?> ReadPlacesAsync(RequestState scope, OpenTransaction transaction, List<Place> open)
+    private async Task<GeoError?> ReadPlacesAsync(RequestState scope, TransactionState transaction, List<Place> open)
     {
         var calls = new OpenScanCalls(core, reads, transaction);
         while (open.Count > 0)
@@ -142,7 +142,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         return null;
     }
 
-    private async Task<GeoError?> AskAsync(RequestState scope, OpenTransaction transaction, Place place, HlcTimestamp at)
+    private async Task<GeoError?> AskAsync(RequestState scope, TransactionState transaction, Place place, HlcTimestamp at)
     {
         // The transaction may have deleted the first rows.
         var rows = Math.Min(place.RowsWanted + Math.Min(transaction.Writes.CountIn(place.Span), OwnWritesMax), GeoLimits.PageRowsMax);
@@ -157,7 +157,7 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         return error;
     }
 
-    private static bool TryAccept(RequestState scope, OpenTransaction transaction, Place place)
+    private static bool TryAccept(RequestState scope, TransactionState transaction, Place place)
     {
         var read = place.Answer;
         if (place.Missed > HlcTimestamp.Zero)

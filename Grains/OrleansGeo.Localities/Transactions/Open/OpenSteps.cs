@@ -27,7 +27,7 @@ internal sealed class OpenSteps(
     }
 
     /// <summary>Executes a step.</summary>
-    public async Task<GeoResult<TransactionAnswer>> RunAsync(RequestState scope, OpenTransaction transaction, TransactionStep step)
+    public async Task<GeoResult<TransactionAnswer>> RunAsync(RequestState scope, TransactionState transaction, TransactionStep step)
     {
         return step switch
         {
@@ -42,7 +42,7 @@ internal sealed class OpenSteps(
     }
 
     private async Task<GeoResult<TransactionAnswer>> ReadAsync(
-        RequestState scope, OpenTransaction transaction, ImmutableArray<TransactionRead> reads)
+        RequestState scope, TransactionState transaction, ImmutableArray<TransactionRead> reads)
     {
         if (reads.Length > GeoLimits.TransactionStepsMax)
         {
@@ -81,7 +81,7 @@ internal sealed class OpenSteps(
     }
 
     private async Task<GeoResult<TransactionAnswer>> ReadAsOfAsync(
-        RequestState scope, OpenTransaction transaction, ImmutableArray<TransactionRead> reads, HlcTimestamp asOf)
+        RequestState scope, TransactionState transaction, ImmutableArray<TransactionRead> reads, HlcTimestamp asOf)
     {
         var rows = new VersionedRow?[reads.Length];
         foreach (var table in reads.Select((read, i) => (read, i)).GroupBy(one => one.read.Table, StringComparer.Ordinal))
@@ -102,7 +102,7 @@ internal sealed class OpenSteps(
         return scope.Ok<TransactionAnswer>(new TransactionAnswer.Rows([.. rows]), $"at;ts={asOf}", asOf, StalenessOf(asOf));
     }
 
-    private async Task<GeoResult<TransactionAnswer>> ScanAsync(RequestState scope, OpenTransaction transaction, TransactionStep.Scan scan)
+    private async Task<GeoResult<TransactionAnswer>> ScanAsync(RequestState scope, TransactionState transaction, TransactionStep.Scan scan)
     {
         var name = new TableRef(transaction.Database, scan.Table);
         if (transaction.AsOf is { } asOf)
@@ -136,7 +136,7 @@ internal sealed class OpenSteps(
     }
 
     private async Task<GeoResult<TransactionAnswer>> WriteAsync(
-        RequestState scope, OpenTransaction transaction, ImmutableArray<TransactionWrite> given)
+        RequestState scope, TransactionState transaction, ImmutableArray<TransactionWrite> given)
     {
         if (transaction.IsReadOnly || given.Length > GeoLimits.TransactionStepsMax)
         {
@@ -196,7 +196,7 @@ internal sealed class OpenSteps(
     }
 
     private async ValueTask<GeoError?> ApplyAsync(
-        RequestState scope, OpenTransaction transaction, StepWrite[] writes, ImmutableArray<TransactionWrite> given, string caller)
+        RequestState scope, TransactionState transaction, StepWrite[] writes, ImmutableArray<TransactionWrite> given, string caller)
     {
         if (!TriggeredWriter.IsNeededFor(writes))
         {
@@ -208,7 +208,7 @@ internal sealed class OpenSteps(
         return fault?.Cause is { } cause ? TransactionRefusals.Write(cause, fault.Whole) : fault?.Error;
     }
 
-    private static GeoResult<TransactionAnswer> AddSavepoint(RequestState scope, OpenTransaction transaction, string name) =>
+    private static GeoResult<TransactionAnswer> AddSavepoint(RequestState scope, TransactionState transaction, string name) =>
         name.Length is 0 or > GeoLimits.NameCharsMax
             ? Fail(scope, new(
                 GeoErrorKind.Invalid,
@@ -219,12 +219,12 @@ internal sealed class OpenSteps(
             : Fail(scope, OpenTransactionErrors.TooMany(
                 "name", "the transaction has too many savepoints, or they hold too much data", GeoLimits.SavepointsMax));
 
-    private static GeoResult<TransactionAnswer> RollBackTo(RequestState scope, OpenTransaction transaction, string name) =>
+    private static GeoResult<TransactionAnswer> RollBackTo(RequestState scope, TransactionState transaction, string name) =>
         transaction.Savepoints.TryRollBackTo(name)
             ? Ok(scope, transaction, new TransactionAnswer.Done())
             : Fail(scope, new(GeoErrorKind.NotFound, "savepoint-not-found", $"the transaction has no savepoint {name}", "to"));
 
-    private async Task<GeoResult<TransactionAnswer>> CommitAsync(RequestState scope, OpenTransaction transaction)
+    private async Task<GeoResult<TransactionAnswer>> CommitAsync(RequestState scope, TransactionState transaction)
     {
         if (await _writer.CheckDeferredAsync(scope, transaction, static _ => true) is { } fault)
         {
@@ -268,7 +268,7 @@ internal sealed class OpenSteps(
 
     private double StalenessOf(HlcTimestamp at) => Math.Max(0, core.Host.Clock.WallMillis - at.WallMillis);
 
-    private static GeoResult<TransactionAnswer> Ok(RequestState scope, OpenTransaction transaction, TransactionAnswer answer)
+    private static GeoResult<TransactionAnswer> Ok(RequestState scope, TransactionState transaction, TransactionAnswer answer)
     {
         if (transaction.ReadAt is { } at)
         {
@@ -280,7 +280,7 @@ internal sealed class OpenSteps(
 
     private static GeoResult<TransactionAnswer> Fail(RequestState scope, GeoError error) => scope.Fail<TransactionAnswer>(error);
 
-    private async ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, OpenTransaction transaction, string name)
+    private async ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, TransactionState transaction, string name)
     {
         var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, name));
         error ??= await _reads.ReachAsync(scope, transaction, table!.Info);

@@ -17,11 +17,11 @@ internal static class OpenTransactionErrors
         GeoErrorKind.Conflict, ConflictCode, $"{what}; nothing was written, and the transaction has ended: begin it again");
 
     /// <summary>Others have written what the transaction has read. The key is null if it is not known.</summary>
-    public static GeoError RowChanged(SystemView view, OpenTransaction transaction, Key? key, OtherWriter writer = default) =>
+    public static GeoError RowChanged(SystemView view, TransactionState transaction, Key? key, OtherWriter writer = default) =>
         ConflictAt(view, transaction, key, "was changed by others since it was read", writer)
         ?? Conflict("rows that the transaction has read were changed by others");
 
-    public static GeoError RowExpired(SystemView view, OpenTransaction transaction, Key? key) =>
+    public static GeoError RowExpired(SystemView view, TransactionState transaction, Key? key) =>
         ConflictAt(view, transaction, key, "has expired since it was read", writer: default)
         ?? Conflict("a row that the transaction has read has expired since");
 
@@ -54,7 +54,7 @@ internal static class OpenTransactionErrors
         GeoErrorKind.TooLarge, TooManyCode, $"{what}; the limit is {limit}", field);
 
     // A key in a scanned span may be that of a row, or of an entry of an index, which the transaction has never seen.
-    private static GeoError? ConflictAt(SystemView view, OpenTransaction transaction, Key? stored, string what, OtherWriter writer)
+    private static GeoError? ConflictAt(SystemView view, TransactionState transaction, Key? stored, string what, OtherWriter writer)
     {
         if (stored is not { } key || !TableKeys.TryDecodeRow(key.Span, out var partition, out var indexId, out var columns)
             || view.TableOf(partition)?.Info is not { } table)

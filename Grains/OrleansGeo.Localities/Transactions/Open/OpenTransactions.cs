@@ -43,7 +43,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
 
         var id = core.RandomId();
         _incarnation ??= core.Host.Prng.NextUInt64();
-        var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
+        var transaction = new TransactionState(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
         var source = scope.Options.Source is { } client ? client with { Span = null } : null;
         var entry = new Entry(transaction, begin.Caller, core) { Origin = scope.Whole.Origin, Source = source };
         if (_registry.TryAdd(scope, entry, begin.CallerOpenMax) is { } refused)
@@ -154,7 +154,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     }
 
     // Otherwise the draft would have ever new transactions to wait for, and its fence would abort the last ones.
-    private Task<GeoError?> AwaitTablesAsync(RequestState scope, OpenTransaction transaction, TransactionStep step)
+    private Task<GeoError?> AwaitTablesAsync(RequestState scope, TransactionState transaction, TransactionStep step)
     {
         var tables = transaction.AsOf is not null || PlantedBug.Is(BugEntersClosedTable) ? [] : step switch
         {
@@ -237,7 +237,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             .FirstOrDefault();
     }
 
-    private sealed class Entry(OpenTransaction transaction, string? caller, GatewayServices core)
+    private sealed class Entry(TransactionState transaction, string? caller, GatewayServices core)
         : RegisteredTransaction(new([.. transaction.Handle.Id]), transaction.Database, caller)
     {
         // By table: when the current change began to wait for this transaction, or the time of its last step if it was idle. Each change
@@ -245,7 +245,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         private Dictionary<long, (HlcTimestamp? Change, long Since)>? _awaited;
         private bool _isTerminated;
 
-        public override OpenTransaction State => transaction;
+        public override TransactionState State => transaction;
 
         public TransactionUse Use => field ??= new(core.TableUsage, transaction.Database);
 

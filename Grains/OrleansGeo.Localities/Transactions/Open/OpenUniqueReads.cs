@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 /// so no other row does. This saves the refreshes of the entry, also the one before the commit.
 /// </para>
 /// </summary>
-internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, OpenTransaction transaction)
+internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, TransactionState transaction)
 {
     /// <summary>Test builds only: the row behind a unique entry counts although it has lost the value at a later timestamp.</summary>
     public const string BugTrustsEntry = "transactions.trusts-unique-entry";

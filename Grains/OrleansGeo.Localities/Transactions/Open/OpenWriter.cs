@@ -8,7 +8,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     /// <param name="transaction">The transaction.</param>
     /// <param name="writes">The writes, in order; a row may be written again.</param>
     /// <param name="caller">The region of new rows that name none.</param>
-    public async Task<WriteFault?> WriteAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
+    public async Task<WriteFault?> WriteAsync(RequestState scope, TransactionState transaction, StepWrite[] writes, string caller)
     {
         var (before, isMade) = (transaction.Writes, false);
         try
@@ -33,14 +33,14 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     }
 
     /// <summary>Returns a row as the transaction sees it, or null.</summary>
-    public async Task<(FoundValue? Row, GeoError? Error)> SeeAsync(RequestState scope, OpenTransaction transaction, RowLocations row)
+    public async Task<(FoundValue? Row, GeoError? Error)> SeeAsync(RequestState scope, TransactionState transaction, RowLocations row)
     {
         var (seen, error) = await new TransactionRowLocator(core, reads).SeeAsync(scope, transaction, [row]);
         return (error is null ? seen[0] : null, error);
     }
 
     /// <summary>Deletes those of some stored rows of a table that are expired, with their index entries.</summary>
-    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, OpenTransaction transaction, TableInfo table, Key[] places)
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, TransactionState transaction, TableInfo table, Key[] places)
     {
         var rows = places.Distinct().ToDictionary(static key => key, key => (table.Spec.Name, RowMapper.KeyOf(key)));
         try
@@ -64,7 +64,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     /// <param name="transaction">The transaction.</param>
     /// <param name="table">The table, with only the new indexes.</param>
     /// <param name="places">The stored keys of the rows.</param>
-    public async Task<WriteFault?> AddEntriesAsync(RequestState scope, OpenTransaction transaction, TableInfo table, Key[] places)
+    public async Task<WriteFault?> AddEntriesAsync(RequestState scope, TransactionState transaction, TableInfo table, Key[] places)
     {
         var writes = Array.ConvertAll(places, place => new StepWrite(
             new(table, RowMapper.KeyOf(place), RowLayout.Of(table).Regions?.NameOf(place) ?? place),
@@ -79,7 +79,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     private static bool AreCostly(StepWrite[] writes) => writes.Length > 1 && Array.Exists(writes, static one => one.IsCostly);
 
     // Takes the places of inserted rows as free. Other writes need the stored row.
-    private static void AssumeNewRows(OpenTransaction transaction, StepWrite[] writes, string caller)
+    private static void AssumeNewRows(TransactionState transaction, StepWrite[] writes, string caller)
     {
         var needed = writes.Where(static one => one.Write.Kind != WriteKind.Insert).Select(static one => one.Row.Name).ToHashSet();
         foreach (var insert in writes.Where(one => !needed.Contains(one.Row.Name) && !one.IsNewEverywhere))
@@ -90,7 +90,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
 
     // The preconditions and results of a write are known at once, not at the commit, and a row can be deleted only if it is known to exist.
     // A row in a span that was scanned is also read on its own, so that the commit checks that it is unchanged when it writes it.
-    private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> ToRead(OpenTransaction transaction, StepWrite[] writes)
+    private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> ToRead(TransactionState transaction, StepWrite[] writes)
     {
         var rows = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
         foreach (var ((table, key, _), write, _) in writes)
@@ -108,11 +108,12 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     }
 
     private Task<WriteFault?> ApplyWithoutExpiredAsync(
-        RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller) =>
+        RequestState scope, TransactionState transaction, StepWrite[] writes, string caller) =>
         ApplyWithoutExpiredAsync(scope, transaction, () => ApplyAsync(scope, transaction, writes, caller));
 
     // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
-    private async Task<WriteFault?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<WriteFault?>> apply)
+    private async Task<WriteFault?> ApplyWithoutExpiredAsync(
+        RequestState scope, TransactionState transaction, Func<Task<WriteFault?>> apply)
     {
         var met = transaction.Reads.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
         while (true)
@@ -136,7 +137,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
     }
 
-    private async Task<WriteFault?> ApplyAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
+    private async Task<WriteFault?> ApplyAsync(RequestState scope, TransactionState transaction, StepWrite[] writes, string caller)
     {
         var isByRow = Array.Exists(writes, static one => one.Regional is not null);
         var reading = isByRow
@@ -170,7 +171,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     }
 
     private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindInRegionsAsync(
-        RequestState scope, OpenTransaction transaction, StepWrite[] writes)
+        RequestState scope, TransactionState transaction, StepWrite[] writes)
     {
         foreach (var row in writes.Where(static write => write.IsNewEverywhere).Select(static write => write.Row))
         {

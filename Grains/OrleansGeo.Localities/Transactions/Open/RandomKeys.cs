@@ -61,7 +61,7 @@ internal sealed class RandomKeys
     }
 
     /// <summary>Adds the keys of shown values to the reads of the transaction. Returns null if they are free, else the error.</summary>
-    public async Task<GeoError?> ReadShownAsync(GatewayServices core, OpenReads reads, RequestState scope, OpenTransaction transaction)
+    public async Task<GeoError?> ReadShownAsync(GatewayServices core, OpenReads reads, RequestState scope, TransactionState transaction)
     {
         foreach (var keys in PlantedBug.Is(BugTrustsShown) ? [] : _shown.Chunk(GeoLimits.TransactionReadsMax))
         {

@@ -14,7 +14,7 @@ internal enum ReadPurpose
 }
 
 /// <summary>The reads that the running statement has added to an open transaction, so that they can be taken back. Pure.</summary>
-internal sealed class StatementReads(OpenTransaction transaction)
+internal sealed class StatementReads(TransactionState transaction)
 {
     /// <summary>Test builds only: READ COMMITTED also forgets the reads on which writes depend.</summary>
     public const string BugForgetsAll = "locks.forgets-all-reads";

@@ -22,7 +22,7 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
 /// <summary>
 /// The rows and spans that an open transaction has read. They are checked again when its timestamp moves, and when it commits. Pure.
 /// </summary>
-internal sealed class TrackedReads(OpenTransaction transaction)
+internal sealed class TrackedReads(TransactionState transaction)
 {
     private readonly Dictionary<Key, ReadRow> _rows = [];
     private readonly HashSet<Key> _locked = [];

@@ -24,7 +24,7 @@ internal abstract class RegisteredTransaction(Key id, string database, string? c
 
     public long UsedAt { get; set; }
 
-    public abstract OpenTransaction State { get; }
+    public abstract TransactionState State { get; }
 
     /// <summary>The share of the quota that it uses now.</summary>
     public (int Open, long Bytes) Counted { get; set; }

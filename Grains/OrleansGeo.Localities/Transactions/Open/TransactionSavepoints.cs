@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 internal readonly record struct TransactionSavepoint(string Name, WriteMark Mark, int Locks);
 
 /// <summary>The savepoints of an open transaction. It is a view of a list that the transaction owns. Pure.</summary>
-internal readonly struct TransactionSavepoints(OpenTransaction transaction, List<TransactionSavepoint> all)
+internal readonly struct TransactionSavepoints(TransactionState transaction, List<TransactionSavepoint> all)
 {
     /// <summary>The oldest first.</summary>
     public List<TransactionSavepoint> All => all;

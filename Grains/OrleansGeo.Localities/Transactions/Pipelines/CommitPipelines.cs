@@ -22,7 +22,7 @@ internal sealed class CommitPipelines(GatewayServices core)
     private readonly Dictionary<Key, int> _waiters = [];
 
     /// <summary>True if a transaction is small, and if a later timestamp needs no check of its reads.</summary>
-    public static bool HasOnlyLockedReads(OpenTransaction transaction)
+    public static bool HasOnlyLockedReads(TransactionState transaction)
     {
         if (transaction.Reads is not { Rows.Count: <= KeysMax, Spans.All.Count: 0, HasUnlisted: false }
             || transaction is not { FirstReads.Pinned: null, Draft: null })
@@ -58,7 +58,7 @@ internal sealed class CommitPipelines(GatewayServices core)
     /// or null. The caller must pass the outcome to <see cref="RowPipeline.End"/>.
     /// </summary>
     public (PendingVersion Version, WritePlan Plan)? TryEnter(
-        OpenTransaction transaction, LockingTransaction locks, IntentResolver resolver)
+        TransactionState transaction, TransactionLocks locks, IntentResolver resolver)
     {
         var (followed, holder) = (locks.Follower.Followed, locks.Holder);
         if ((followed is not null ? followed.Key : FindAwaited(transaction)) is not { } key || LastOf(key) != followed
@@ -82,11 +82,11 @@ internal sealed class CommitPipelines(GatewayServices core)
     public void Remove(Key key) => _pipelines.Remove(key);
 
     // Prefers the most recently changed row, because it probably has the most waiters.
-    private Key? FindAwaited(OpenTransaction transaction) => _waiters.Count == 0 || transaction.Reads.LockedRows.Count > KeysMax ? null
+    private Key? FindAwaited(TransactionState transaction) => _waiters.Count == 0 || transaction.Reads.LockedRows.Count > KeysMax ? null
         : transaction.Reads.LockedRows.Where(_waiters.ContainsKey).Select(static key => (Key?)key)
             .MaxBy(key => (transaction.Reads.Rows[key!.Value].Version, transaction.Writes.Find(key.Value)?.Order, key.Value));
 
-    private WritePlan? PlanIfSafe(OpenTransaction transaction, LockHolder holder)
+    private WritePlan? PlanIfSafe(TransactionState transaction, LockHolder holder)
     {
         var isSafe = HasOnlyLockedReads(transaction) && transaction.Reads.ExpiresAt == HlcTimestamp.Max
             && transaction is { Reads.HasAssumed: false, Fence: null, Nearby: null }

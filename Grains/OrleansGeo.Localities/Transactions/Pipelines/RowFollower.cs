@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// Lets a transaction change one row while the last holder of its lock is still committing. It then depends on that commit. Until
 /// <see cref="AwaitCommitAsync"/> has succeeded, it must show no row and no error that rows have caused. See docs/adr/0075.
 /// </summary>
-internal sealed class RowFollower(GatewayServices core, OpenReads reads, OpenTransaction transaction, LockHolder holder)
+internal sealed class RowFollower(GatewayServices core, OpenReads reads, TransactionState transaction, LockHolder holder)
 {
     /// <summary>Test builds only: a transaction waits for the lock of a row until its holder has committed.</summary>
     public const string BugNeverFollows = "pipelines.never-follows";

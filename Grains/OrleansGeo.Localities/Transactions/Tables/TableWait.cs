@@ -112,7 +112,7 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     /// <param name="transaction">The transaction. A draft waits for those that use its tables, so these do not wait for it.</param>
     /// <param name="tables">The tables of its next step.</param>
     /// <param name="writes">True if the step may also use the tables that foreign keys lead to.</param>
-    public TableInfo? FindClosedTo(RequestState scope, OpenTransaction transaction, IEnumerable<TableInfo> tables, bool writes) =>
+    public TableInfo? FindClosedTo(RequestState scope, TransactionState transaction, IEnumerable<TableInfo> tables, bool writes) =>
         FindClosed(scope, tables.SelectMany(table => (writes ? LinkedTo(table) : []).Prepend(table.Id))) is { Hold.Draft: var draft } closed
         && !transaction.Tables.All.Any(used => core.View.TableOf(used.Id)?.Info.Hold is { IsClosed: true } hold && hold.Draft == draft)
             ? closed

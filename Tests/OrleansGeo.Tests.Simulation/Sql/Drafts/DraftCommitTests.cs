@@ -99,7 +99,7 @@ public sealed class DraftCommitTests
     [Theory]
     [InlineData("INSERT INTO fresh VALUES (2)")]
     [InlineData("DO $$ BEGIN INSERT INTO fresh VALUES (2); END $$")]
-    [ShowsPlantedBug(OpenTransactionRunner.BugRepeatsInLostDraft, "the statement keeps beginning again", "INSERT INTO fresh VALUES (2)")]
+    [ShowsPlantedBug(BlockRunner.BugRepeatsInLostDraft, "the statement keeps beginning again", "INSERT INTO fresh VALUES (2)")]
     public void A_statement_fails_at_once_after_its_draft_was_rolled_back(string statement)
     {
         var block = _story.Begin(Owner, Serializable, Migration);

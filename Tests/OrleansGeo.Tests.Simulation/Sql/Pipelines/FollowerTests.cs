@@ -41,7 +41,7 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    [ShowsPlantedBug(OpenTransactionRunner.BugReadsAhead, "did not wait")]
+    [ShowsPlantedBug(BlockRunner.BugReadsAhead, "did not wait")]
     public void A_query_of_a_follower_waits_and_sees_the_whole_commit()
     {
         var second = _story.Begin();
@@ -56,7 +56,7 @@ public sealed class FollowerTests
     [Theory]
     [InlineData($"{Increment} AND n = 0")]
     [InlineData("UPDATE items SET n = 1 / (1 - n) WHERE id = 1")]
-    [ShowsPlantedBug(OpenTransactionRunner.BugReportsAhead, "Actual: UPDATE 0", $"{Increment} AND n = 0")]
+    [ShowsPlantedBug(BlockRunner.BugReportsAhead, "Actual: UPDATE 0", $"{Increment} AND n = 0")]
     public void A_failed_commit_causes_no_error_and_hides_no_row(string update)
     {
         var second = _story.Begin();
@@ -142,7 +142,7 @@ public sealed class FollowerTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(OpenTransactionRunner.BugFollowsInFunction, "Actual: t")]
+    [ShowsPlantedBug(BlockRunner.BugFollowsInFunction, "Actual: t")]
     public void A_statement_of_a_function_never_sees_a_failed_commit()
     {
         Ok(_story.Host.Query(

@@ -11,7 +11,7 @@ namespace OrleansGeo.Localities;
 /// other transaction has taken its lock. So a lost lock costs a conflict.
 /// </para>
 /// </summary>
-internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, OpenTransaction transaction, LockHolder holder)
+internal sealed class TransactionLocks(GatewayServices core, OpenReads reads, TransactionState transaction, LockHolder holder)
 {
     /// <summary>Test builds only: the commit does not check the rows that are locked.</summary>
     public const string BugTrustsLocks = "locks.commit-trusts-locks";

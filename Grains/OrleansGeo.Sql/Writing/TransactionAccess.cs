@@ -6,11 +6,11 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// The access of statements to an <see cref="OpenTransaction"/>, which sees its own writes and checks its reads when it commits. It is one
+/// The access of statements to a <see cref="TransactionState"/>, which sees its own writes and checks its reads when it commits. It is one
 /// attempt at the statements of a request, or one statement of an <see cref="OpenBlock"/>. Runs on the gateway's thread. Each method throws
 /// a <see cref="StoreFailedException"/> where it has no error to return.
 /// </summary>
-internal sealed class SqlTransaction : IStoreReads, IFragmentReads
+internal sealed class TransactionAccess : IStoreReads, IFragmentReads
 {
     /// <summary>Planted bug: TRUNCATE deletes only the rows that are not expired.</summary>
     public const string BugLeavesExpiredRows = "sql.truncate-leaves-expired-rows";
@@ -19,7 +19,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     private readonly RowServices _rows;
     private readonly RequestState _scope;
     private readonly OpenReads _reads;
-    private readonly OpenTransaction _state;
+    private readonly TransactionState _state;
     private readonly string _caller;
     private readonly ImmutableArray<TableInfo> _truncated;
     private readonly bool _mayFollowCascade;
@@ -28,14 +28,14 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
 
     /// <summary>Begins an attempt.</summary>
     /// <param name="run">The request.</param>
-    /// <param name="mayAssume">See <see cref="OpenTransaction.MayAssume"/>.</param>
-    public SqlTransaction(PartRun run, bool mayAssume)
+    /// <param name="mayAssume">See <see cref="TransactionState.MayAssume"/>.</param>
+    public TransactionAccess(PartRun run, bool mayAssume)
         : this(run, NewTransactions.Begin(run.Core, run.Request.Whole.Database, mayAssume))
     {
     }
 
     /// <summary>Continues a transaction.</summary>
-    public SqlTransaction(PartRun run, OpenTransaction state)
+    public TransactionAccess(PartRun run, TransactionState state)
     {
         (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
         _mayFollowCascade = run.MayLeave && !run.Prepared.Plan.UsesSequences;
@@ -71,7 +71,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     /// <summary>True if the statement needs <see cref="ConcurrentInserts"/>.</summary>
     public bool RefusesNewMatches => _insertsByMerge && Snapshot is null && _state.Reads.Statement is { ForgetsQueries: true };
 
-    public OpenTransaction State => _state;
+    public TransactionState State => _state;
 
     public WriteBuffer Writes => _state.Writes;
 
@@ -105,7 +105,7 @@ internal sealed class SqlTransaction : IStoreReads, IFragmentReads
     public static StoreFailedException WrongAssumption() => new(OpenTransactionErrors.Conflict("a key that seemed free has a row"));
 
     /// <summary>Returns a transaction that sees the newest rows and some earlier writes of this one. It must not commit.</summary>
-    public SqlTransaction Beside(PartRun run, WriteBuffer writes)
+    public TransactionAccess Beside(PartRun run, WriteBuffer writes)
     {
         var state = NewTransactions.BeginBeside(_state, mayAssume: false);
         state.Writes = writes;

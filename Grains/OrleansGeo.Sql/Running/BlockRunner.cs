@@ -7,7 +7,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>Runs one statement of an <see cref="OpenBlock"/>. A statement that fails leaves no writes and no locks.</summary>
-internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, RequestState scope, SqlText text)
+internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState scope, SqlText text)
     : StatementRunner<SqlResult>(sql)
 {
     /// <summary>Test builds only: an error is reported although newer rows would not cause it.</summary>
@@ -120,7 +120,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
 
     /// <summary>Executes a statement of its code or of its routines.</summary>
     /// <exception cref="StoreFailedException">That statement has failed.</exception>
-    public async Task<SqlResult> RunWithinAsync(OpenTransactionRunner inner, ScriptPart part)
+    public async Task<SqlResult> RunWithinAsync(BlockRunner inner, ScriptPart part)
     {
         var (result, error) = await inner.RunInCodeAsync(part);
         _changesWithin = _changesWithin.AddRange(inner.Changes);
@@ -395,7 +395,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
 
     private async ValueTask<bool> MayRestartAsync(GeoError error, int earlierTables)
     {
-        if (SqlTransaction.IsConflict(error) || (LockErrors.IsDeadlock(error) && block.Locks.Transaction.TryYield()))
+        if (TransactionAccess.IsConflict(error) || (LockErrors.IsDeadlock(error) && block.Locks.Transaction.TryYield()))
         {
             return !scope.IsOver;
         }
@@ -424,7 +424,7 @@ internal sealed class OpenTransactionRunner(SqlServices sql, OpenBlock block, Re
             block.Draft?.UpdateTransaction();
         }
 
-        return error is not null && SqlTransaction.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
+        return error is not null && TransactionAccess.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
     }
 
     private bool IsCurrent(TableInfo table) => scope.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;

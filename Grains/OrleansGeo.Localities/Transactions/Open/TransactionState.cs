@@ -7,15 +7,15 @@ internal readonly record struct WriteMark(
     /// <summary>The searches for children on which the writes rely.</summary>
     public ImmutableList<AbsentChildren> ChildSearches { get; init; } = [];
 
-    /// <inheritdoc cref="OpenTransaction.Truncated"/>
+    /// <inheritdoc cref="TransactionState.Truncated"/>
     public ImmutableHashSet<long> Truncated { get; init; } = [];
 }
 
 /// <summary>
 /// The reads and the pending writes of an open transaction. Its reads are checked again at the commit. No other request has to wait for it
-/// before, unless a <see cref="LockingTransaction"/> takes locks for it. Pure.
+/// before, unless a <see cref="TransactionLocks"/> takes locks for it. Pure.
 /// </summary>
-internal sealed class OpenTransaction
+internal sealed class TransactionState
 {
     /// <summary>Test builds only: a key that was assumed to be free is not checked if the transaction deletes its row again.</summary>
     public const string BugTrustsAssumed = "transactions.trusts-assumed";
@@ -23,7 +23,7 @@ internal sealed class OpenTransaction
     private readonly TransactionBegin _begin;
     private readonly List<TransactionSavepoint> _savepoints = [];
 
-    public OpenTransaction(TransactionHandle handle, string database, TransactionBegin begin)
+    public TransactionState(TransactionHandle handle, string database, TransactionBegin begin)
     {
         (Handle, Database, _begin, Reads) = (handle, database, begin, new(this));
         IdleTimeout = begin.IdleTimeout ?? GeoLimits.IdleTimeoutDefault;
@@ -100,7 +100,7 @@ internal sealed class OpenTransaction
     public ImmutableList<AbsentChildren> ChildSearches { get; set; } = [];
 
     /// <summary>Null unless a statement runs whose foreign keys take locks.</summary>
-    public LockingTransaction? Locks { get; set; }
+    public TransactionLocks? Locks { get; set; }
 
     /// <summary>True if one request runs and commits it. The locks of that request then hold its parents.</summary>
     public bool EndsWithRequest { get; set; }

@@ -15,7 +15,7 @@ namespace OrleansGeo.Sql;
 /// committed nothing, so it is 40001.
 /// </para>
 /// </summary>
-internal sealed class SessionTransaction(SqlServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
+internal sealed class StepDispatcher(SqlServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
 {
     private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
 
