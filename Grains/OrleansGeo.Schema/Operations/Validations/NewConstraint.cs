@@ -76,8 +76,11 @@ internal abstract class NewConstraint
 
         public override RowFault? Test(Datum[] row) => FaultOf(Compiled.Test(row, new(row.Length)));
 
-        public override async ValueTask<RowFault?> TestAsync(Datum[] row, TreeEvaluation sql) =>
-            FaultOf((await sql.EvaluateAsync(_bound.Condition, RowLayout.Of(table), row)).IsFalse ? _bound.Violation : null);
+        public override async ValueTask<RowFault?> TestAsync(Datum[] row, TreeEvaluation sql)
+        {
+            var value = await sql.EvaluateAsync(_bound.Condition, RowLayout.Of(table), row);
+            return FaultOf(value.IsFalse ? _bound.Violation : null);
+        }
 
         public override GeoError? TryAccept(out TableInfo next)
         {
