@@ -102,7 +102,7 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         {
             var run = new DraftRun(sql, draft) { IsLastStatement = true };
             var times = SessionTimes.Of(request.Connection);
-            _notices = await run.RunAsync(part, _ => new DefinitionPlan { Steps = [.. steps], Times = times });
+            _notices = await run.RunAsync(part, _ => new() { Steps = [.. steps], Times = times, Connection = request.Connection });
             _notices.AddRange(await run.RemoveDroppedKeysAsync(part));
             await run.MakeExclusiveAsync(part, draft.Result.Keys);
 

@@ -146,6 +146,23 @@ public sealed class CallingDefinitionTests
     }
 
     [Fact]
+    public void A_function_that_fills_existing_rows_has_the_search_path_of_its_session()
+    {
+        var story = new LockStory();
+        Ok(story.Host.Define("""
+            CREATE SCHEMA s; CREATE TABLE s.rates (n int); INSERT INTO s.rates VALUES (7);
+            CREATE TABLE t (id int); INSERT INTO t VALUES (1);
+            CREATE FUNCTION rate() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT n FROM rates); END'
+            """));
+        var connection = story.Connect(1);
+        story.Send(connection, "SET search_path = s, public");
+
+        Assert.Equal("", story.Send(connection, "ALTER TABLE t ADD n int DEFAULT rate()"));
+
+        Assert.Equal("7", story.Send(connection, "SELECT n FROM t"));
+    }
+
+    [Fact]
     public void During_an_upgrade_only_what_older_nodes_can_read_is_stored()
     {
         Host.Cluster.Net.Loses = static (_, message) => message is VersionReport;

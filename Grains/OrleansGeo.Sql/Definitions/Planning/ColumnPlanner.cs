@@ -33,6 +33,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
 
         var value = column.DefaultFunction is null ? null : RowDefaults.Bind(column);
+        _table.Binder.CheckForExistingRows(value, name.Offset);
         var isGenerated = column.Sequence is not null || value is { IsVolatile: true } || RowDefaults.NeedsSql(column)
             || !DomainColumns.FitsExistingRows(column);
         if (isGenerated)

@@ -48,12 +48,22 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
         return bound;
     }
 
+    /// <summary>Refuses a value for existing rows that reads the search path. DDL computes it with the path of a new session.</summary>
+    public void CheckForExistingRows(Expression? value, int offset)
+    {
+        if (catalog.Path.Key != SearchPath.Public.Key && value?.Contains(SessionFunctions.ReadsPath) == true)
+        {
+            throw SqlException.Unsupported("a value for existing rows that depends on the search path", offset);
+        }
+    }
+
     /// <summary>Returns the tree of any expression.</summary>
     /// <exception cref="SqlException">It is wrong.</exception>
     public Expression Bind(ExpressionSyntax syntax, ExpressionPlace place)
     {
         var statement = new BindingContext(_names, [], context) { IsForDefinition = true };
         var bound = SchemaExpressions.Bind(syntax, place, statement);
+        CheckForExistingRows(place.Kind == PlaceKind.Conversion ? bound : null, syntax.Offset);
 
         // Nothing would keep the collation from being dropped.
         if (_names.NamedCollations is not null)

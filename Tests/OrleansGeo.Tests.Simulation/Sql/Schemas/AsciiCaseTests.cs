@@ -22,8 +22,10 @@ public sealed class AsciiCaseTests
             ok CREATE FUNCTION small(a text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(a)'
             ok CREATE VIEW v AS SELECT small(s), lower(own), upper('äb'), s ILIKE 'äb' AS folds, s ILIKE ANY ('{Äb}') AS finds FROM t
             ok CREATE INDEX ON t (lower(s COLLATE "C"))
-            0A000 CREATE INDEX ON t (lower(s))
-            0A000 ALTER TABLE t ADD CHECK (s ILIKE 'a')
+            ok CREATE TABLE u (s text); CREATE UNIQUE INDEX ON u (lower(s)); INSERT INTO u VALUES ('ÄB'), ('äB')
+            23505 INSERT INTO u VALUES ('Äb')
+            23514 ALTER TABLE t ADD CHECK (s ILIKE 'äb')
+            ok ALTER TABLE t ADD CHECK (s ILIKE 'Äb')
             0A000 ALTER TABLE t ADD name citext
             0A000 SELECT 'ä'::citext
             0A000 SELECT 'ä' ~ '\w'
