@@ -259,14 +259,15 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
 
     private SessionAction? Queue(ScriptPart part)
     {
-        if (_at.Query is null && _results.IsFull)
+        var isCopyFrom = _at.Statement is QueryStatement { Copy.IsFrom: true };
+        if (_at.Query is null && _results.IsFull && !isCopyFrom)
         {
             return PauseFullResults();
         }
 
         // The form of its data depends on the settings that the earlier statements leave.
         var data = _at.IsFirstOfCommand ? _at.Command.CopyData : null;
-        if (data is null && _queued.Count > 0 && _at.Statement is QueryStatement { Copy.IsFrom: true })
+        if (data is null && _queued.Count > 0 && isCopyFrom)
         {
             return Run(CommitCause.None);
         }
@@ -278,7 +279,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             return new SessionAction.AdmitWrite(query);
         }
 
-        if (_at.Statement is QueryStatement { Copy.IsFrom: true })
+        if (isCopyFrom)
         {
             if (data is null)
             {

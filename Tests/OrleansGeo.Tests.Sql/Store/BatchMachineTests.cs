@@ -90,7 +90,7 @@ public sealed class BatchMachineTests
     [Fact]
     public void Copy_asks_for_its_data_after_the_statements_before_it() => Play("""
         > SELECT FROM large; COPY a FROM STDIN
-        admit, run large, ask for data -> large; Idle
+        run large, admit, ask for data -> large; Idle
         """);
 
     [Fact]

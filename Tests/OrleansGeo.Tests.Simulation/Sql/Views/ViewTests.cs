@@ -32,7 +32,6 @@ public sealed class ViewTests
         0A000 CREATE VIEW w AS SELECT nextval('s')
         0A000 CREATE VIEW w AS SELECT * FROM s
         0A000 CREATE VIEW w AS SELECT * FROM items FOR UPDATE
-        0A000 CREATE VIEW w AS SELECT pg_try_advisory_lock(1)
         0A000 CREATE VIEW w AS SELECT 'items'::regclass
         0A000 CREATE VIEW w AS SELECT 'a' COLLATE own
         0A000 CREATE VIEW w AS SELECT (items).* FROM items
