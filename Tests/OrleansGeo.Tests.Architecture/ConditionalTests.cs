@@ -7,31 +7,13 @@ namespace OrleansGeo.Tests.Architecture;
 /// <summary>The operator <c>?:</c> only chooses a value. Code that awaits or throws under a condition uses <c>if</c>.</summary>
 public sealed class ConditionalTests
 {
-    /// <summary>Folders and files whose code does not follow the rule yet.</summary>
-    private static readonly string[] s_exempt =
-    [
-        "Grains/OrleansGeo.Expressions/",
-        "Grains/OrleansGeo.Localities/Defaults/",
-        "Grains/OrleansGeo.Localities/Triggers/",
-        "Grains/OrleansGeo.Localities/Writing/",
-        "Grains/OrleansGeo.Protocol/Rows/",
-        "Grains/OrleansGeo.Schema/Catalog/",
-        "Grains/OrleansGeo.Schema/Drafts/",
-        "Grains/OrleansGeo.Sql/Definitions/Planning/",
-        "Grains/OrleansGeo.Sql/Routines/RoutinePlanner.cs",
-        "Grains/OrleansGeo.Sql/SystemCatalog/",
-        "Grains/OrleansGeo.Sql/Triggers/TriggerPlanner.cs",
-        "Grains/OrleansGeo.Sql/Views/",
-        "Grains/OrleansGeo.Sql.Planning/",
-    ];
-
     private static readonly CSharpParseOptions s_options =
         new(LanguageVersion.Preview, DocumentationMode.None, preprocessorSymbols: ["PLANTED_BUGS"]);
 
     [Fact]
     public void No_conditional_expression_of_the_product_awaits_or_throws() =>
         Expect.Nothing(Repository.Current.Sources
-            .Where(static file => !IsIn(file, "Tests/") && !s_exempt.Any(folder => IsIn(file, folder)))
+            .Where(static file => !file.Path.StartsWith("Tests/", StringComparison.Ordinal))
             .SelectMany(Findings));
 
     [Theory]
@@ -63,8 +45,6 @@ public sealed class ConditionalTests
             .OfType<ConditionalExpressionSyntax>().Any(),
         _ => false,
     };
-
-    private static bool IsIn(TextFile file, string folder) => file.Path.StartsWith(folder, StringComparison.Ordinal);
 
     private static TextFile Sample(string code) => new("S.cs", $"async Task RunAsync() {{ {code} }}");
 }

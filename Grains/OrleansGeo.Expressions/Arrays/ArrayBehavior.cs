@@ -47,7 +47,8 @@ internal class ArrayBehavior(SqlType arrayType, TypeBehavior element) : TypeBeha
             // A short text such as 1e100000 can be a large value.
             var value = item is null ? default : element.Parse(item, context);
             work += value.WorkBytes;
-            return work <= ValueLimits.StepsMax / 4 ? value : throw ValueLimits.TooManySteps("reading an array");
+            ValueLimits.CheckArrayWork(work);
+            return value;
         })]);
     }
 

@@ -78,9 +78,14 @@ internal static class ArrayFunctions
         var (array, element, integer) = (SqlType.AnyCompatibleArray, SqlType.AnyCompatible, SqlType.Integer);
         AddSearch(catalog, "array_position", [array, element], integer, (call, matches) => Positions(call, matches).FirstOrDefault());
         AddSearch(catalog, "array_position", [array, element, integer], integer, (call, matches) =>
-            call[2].IsNull && call[0].AsArray.Length > 0
-                ? throw new SqlException(SqlStates.NullNotAllowed, "initial position must not be null")
-                : Positions(call, matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64));
+        {
+            if (call[2].IsNull && call[0].AsArray.Length > 0)
+            {
+                throw new SqlException(SqlStates.NullNotAllowed, "initial position must not be null");
+            }
+
+            return Positions(call, matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64);
+        });
         AddSearch(catalog, "array_positions", [array, element], integer.ToArray(),
             (call, matches) => SqlValue.Array([.. Positions(call, matches)]));
 
@@ -166,9 +171,15 @@ internal static class ArrayFunctions
         return length == 0 ? default : SqlValue.Text($"[{first}:{first + length - 1}]");
     }
 
-    private static SqlValue Trim(Invocation call) => call[1].AsInt64 >= 0 && call[1].AsInt64 <= call[0].AsArray.Length
-        ? SqlValue.Array(call[0].AsArray[..^(int)call[1].AsInt64])
-        : throw new SqlException(SqlStates.ArraySubscriptError, $"the number of elements to trim must be 0 to {call[0].AsArray.Length}");
+    private static SqlValue Trim(Invocation call)
+    {
+        if (call[1].AsInt64 < 0 || call[1].AsInt64 > call[0].AsArray.Length)
+        {
+            throw new SqlException(SqlStates.ArraySubscriptError, $"the number of elements to trim must be 0 to {call[0].AsArray.Length}");
+        }
+
+        return SqlValue.Array(call[0].AsArray[..^(int)call[1].AsInt64]);
+    }
 
     private static SqlValue Fill(Invocation call)
     {
@@ -190,16 +201,38 @@ internal static class ArrayFunctions
 
         var length = lengths.FirstOrDefault().AsInt64;
         ValueLimits.CheckLength(length * call[0].Bytes / 4);
-        return length < 0 ? throw new SqlException(SqlStates.LimitExceeded, "the length of an array must not be negative")
-            : SqlValue.Array([.. Enumerable.Repeat(call[0], ValueLimits.CheckArrayLength(length))]);
+        if (length < 0)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, "the length of an array must not be negative");
+        }
+
+        return SqlValue.Array([.. Enumerable.Repeat(call[0], ValueLimits.CheckArrayLength(length))]);
     }
 
-    private static IEnumerable<string> PartsOf(string text, string? separator) =>
-        text.Length == 0 ? []
-        : separator is null ? text.EnumerateRunes().Select(rune => rune.ToString())
-        : separator.Length == 0 ? [text]
-        : (long)text.Length * separator.Length > 16 * ValueLimits.StepsMax ? throw ValueLimits.TooManySteps("string_to_array")
-        : text.Split(separator, ValueLimits.ArrayLengthMax + 1);
+    private static IEnumerable<string> PartsOf(string text, string? separator)
+    {
+        if (text.Length == 0)
+        {
+            return [];
+        }
+
+        if (separator is null)
+        {
+            return text.EnumerateRunes().Select(rune => rune.ToString());
+        }
+
+        if (separator.Length == 0)
+        {
+            return [text];
+        }
+
+        if ((long)text.Length * separator.Length > 16 * ValueLimits.StepsMax)
+        {
+            throw ValueLimits.TooManySteps("string_to_array");
+        }
+
+        return text.Split(separator, ValueLimits.ArrayLengthMax + 1);
+    }
 
     private sealed class Collected : AggregateState
     {

@@ -15,10 +15,12 @@ internal static class ArraySlice
     {
         array = VectorCasts.KeepBounds(array);
         var type = array.Type.WithoutDomain with { IsVector = false };
-        return array.Type.Element is not null
-            ? CollationRules.Apply(
-                new Call(Function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], type))
-            : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
+        if (array.Type.Element is null)
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
+        }
+
+        return CollationRules.Apply(new Call(Function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], type));
 
         Expression Bound(Expression? given, int omitted) =>
             resolver.Require(given ?? new Constant(SqlValue.Int64(omitted), SqlType.Integer), SqlType.Integer, "a subscript");

@@ -19,7 +19,12 @@ internal static class ArrayText
             throw SqlException.Unsupported("an array with bounds");
         }
 
-        rest = rest is ['{', .., '}'] ? rest[1..^1].TrimStart(Spaces) : throw Malformed(text);
+        if (rest is not ['{', .., '}'])
+        {
+            throw Malformed(text);
+        }
+
+        rest = rest[1..^1].TrimStart(Spaces);
         if (rest is ['{', ..])
         {
             throw SqlException.Unsupported("an array of more than one dimension");
@@ -33,7 +38,12 @@ internal static class ArrayText
             elements.Add(rest[0] == '"' ? ReadQuoted(ref rest, element.Clear(), text) : ReadBare(ref rest, element.Clear(), text));
             if (!rest.IsEmpty)
             {
-                rest = rest[0] == ',' && rest[1..].TrimStart(Spaces) is { IsEmpty: false } next ? next : throw Malformed(text);
+                if (rest[0] != ',' || rest[1..].TrimStart(Spaces) is not { IsEmpty: false } next)
+                {
+                    throw Malformed(text);
+                }
+
+                rest = next;
             }
         }
 
@@ -66,7 +76,12 @@ internal static class ArrayText
         for (rest = rest[1..]; rest is not ['"', ..]; rest = rest[1..])
         {
             rest = rest is ['\\', ..] ? rest[1..] : rest;
-            element.Append(rest.IsEmpty ? throw Malformed(text) : rest[0]);
+            if (rest.IsEmpty)
+            {
+                throw Malformed(text);
+            }
+
+            element.Append(rest[0]);
         }
 
         rest = rest[1..].TrimStart(Spaces);
@@ -79,13 +94,23 @@ internal static class ArrayText
         for (; rest is [not ',', ..]; rest = rest[1..])
         {
             var isEscaped = rest[0] == '\\';
-            rest = rest is ['{' or '}' or '"', ..] or ['\\'] ? throw Malformed(text) : isEscaped ? rest[1..] : rest;
+            if (rest is ['{' or '}' or '"', ..] or ['\\'])
+            {
+                throw Malformed(text);
+            }
+
+            rest = isEscaped ? rest[1..] : rest;
             element.Append(rest[0]);
             length = isEscaped || !Spaces.Contains(rest[0]) ? element.Length : length;
             hasEscape |= isEscaped;
         }
 
-        var value = length > 0 ? element.ToString(0, length) : throw Malformed(text);
+        if (length == 0)
+        {
+            throw Malformed(text);
+        }
+
+        var value = element.ToString(0, length);
         return !hasEscape && IsNullWord(value) ? null : value;
     }
 

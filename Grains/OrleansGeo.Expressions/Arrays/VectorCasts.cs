@@ -16,9 +16,17 @@ internal static class VectorCasts
             source = cast.Operand;
         }
 
-        return !source.Type.IsVector || array.Type.IsVector ? array
-            : source.Type.Element == array.Type.Element ? source
-            : throw SqlException.Unsupported($"a position in {source.Type.Name} after a cast to {array.Type.Name}");
+        if (!source.Type.IsVector || array.Type.IsVector)
+        {
+            return array;
+        }
+
+        if (source.Type.Element != array.Type.Element)
+        {
+            throw SqlException.Unsupported($"a position in {source.Type.Name} after a cast to {array.Type.Name}");
+        }
+
+        return source;
     }
 
     /// <summary>Does the same for the first argument of a function that returns positions.</summary>

@@ -35,11 +35,18 @@ internal static class BinaryArray
             throw WireReader.Malformed($"the data cannot hold an array of {length} elements");
         }
 
-        var array = length == 0 || lowerBound == type.LowerBound
-            ? ReadElements(ref reader, type.Element!, ValueLimits.CheckArrayLength(length), context)
-            : throw SqlException.Unsupported($"an array whose lower bound is not {type.LowerBound}");
-        return type.IsVector && array.AsArray.Contains(SqlValue.Null) ? throw WireReader.Malformed($"{type.Name} cannot have nulls")
-            : array;
+        if (length != 0 && lowerBound != type.LowerBound)
+        {
+            throw SqlException.Unsupported($"an array whose lower bound is not {type.LowerBound}");
+        }
+
+        var array = ReadElements(ref reader, type.Element!, ValueLimits.CheckArrayLength(length), context);
+        if (type.IsVector && array.AsArray.Contains(SqlValue.Null))
+        {
+            throw WireReader.Malformed($"{type.Name} cannot have nulls");
+        }
+
+        return array;
     }
 
     public static void Write(IBufferWriter<byte> output, SqlType type, SqlValue[] values)

@@ -43,7 +43,12 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 
     public ReadOnlySpan<byte> Take(int length)
     {
-        var taken = (uint)length <= (uint)_rest.Length ? _rest[..length] : throw Malformed("insufficient data left in a binary value");
+        if ((uint)length > (uint)_rest.Length)
+        {
+            throw Malformed("insufficient data left in a binary value");
+        }
+
+        var taken = _rest[..length];
         _rest = _rest[length..];
         return taken;
     }

@@ -42,13 +42,18 @@ internal static class ScalarCasts
 
         if (from.IsFloat)
         {
-            return (value, _) => Math.Abs(value.AsDouble) < 1e19 ? to.Checked((Int128)Math.Round(value.AsDouble)) : throw to.OutOfRange();
+            return (value, _) => value.AsDouble switch
+            {
+                > -1e19 and < 1e19 => to.Checked((Int128)Math.Round(value.AsDouble)),
+                _ => throw to.OutOfRange(),
+            };
         }
 
         return (value, _) => value.AsNumeric.Round(0) switch
         {
             { IsFinite: false } => throw new SqlException(SqlStates.FeatureNotSupported, "cannot convert NaN or infinity to an integer"),
-            var whole => whole.Unscaled.GetBitLength() < 64 ? to.Checked((long)whole.Unscaled) : throw to.OutOfRange(),
+            var whole when whole.Unscaled.GetBitLength() < 64 => to.Checked((long)whole.Unscaled),
+            _ => throw to.OutOfRange(),
         };
     }
 

@@ -65,13 +65,27 @@ internal sealed record Collation
 
     /// <summary>Returns the collation of a column that a build with other data may have declared.</summary>
     /// <exception cref="SqlException">The text is not a version.</exception>
-    public Collation WithVersion(string version) => System.Version.TryParse(version, out _) ? this with { Version = version }
-        : throw new SqlException(SqlStates.InvalidParameterValue, "the version of a collation must be like 153.80");
+    public Collation WithVersion(string version)
+    {
+        if (!System.Version.TryParse(version, out _))
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "the version of a collation must be like 153.80");
+        }
+
+        return this with { Version = version };
+    }
 
     /// <summary>Returns bytes that are equal for equal texts. Only for a collation that is not deterministic.</summary>
     /// <exception cref="SqlException">There is a <see cref="KeyRefusal"/>.</exception>
-    public byte[] KeyOf(string text) => KeyRefusal is { } why
-        ? throw new SqlException(SqlStates.WrongObjectState, $"an index cannot be used, because {why}") : ((IcuOrder)Order!).KeyOf(text);
+    public byte[] KeyOf(string text)
+    {
+        if (KeyRefusal is { } why)
+        {
+            throw new SqlException(SqlStates.WrongObjectState, $"an index cannot be used, because {why}");
+        }
+
+        return ((IcuOrder)Order!).KeyOf(text);
+    }
 
     public string ToLower(string text) => Locale is null ? MapAscii(text, static (_, _) => false) : UChar.ToLower(IcuOrder.Root, text);
 

@@ -37,9 +37,20 @@ internal static class CollationRules
         new Cast(WithoutCollate(value), Declare(value.Type, collation)) { IsCollate = true };
 
     /// <summary>Returns "type COLLATE collation", or fails with 42804.</summary>
-    public static SqlType Declare(SqlType type, Collation? collation) => type.IsCollatable ? type.WithCollation(collation)
-        : (type.Element ?? type).Kind == TypeKind.Citext ? throw SqlException.Unsupported("COLLATE with citext")
-        : throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {type.Name}");
+    public static SqlType Declare(SqlType type, Collation? collation)
+    {
+        if (type.IsCollatable)
+        {
+            return type.WithCollation(collation);
+        }
+
+        if ((type.Element ?? type).Kind == TypeKind.Citext)
+        {
+            throw SqlException.Unsupported("COLLATE with citext");
+        }
+
+        throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {type.Name}");
+    }
 
     /// <summary>Removes a COLLATE that leaves the order as it is, so that the planner sees the column.</summary>
     public static Expression ForSorting(Expression value) =>
@@ -57,8 +68,15 @@ internal static class CollationRules
     }
 
     /// <summary>Returns the type of a key, or fails with 42P21 if it has no collation.</summary>
-    public static SqlType RequireDecided(SqlType type) => type.Collation != Collation.Undecided ? type
-        : throw new SqlException(SqlStates.CollationMismatch, "collation mismatch between implicit collations; choose one with COLLATE");
+    public static SqlType RequireDecided(SqlType type)
+    {
+        if (type.Collation == Collation.Undecided)
+        {
+            throw new SqlException(SqlStates.CollationMismatch, "collation mismatch between implicit collations; choose one with COLLATE");
+        }
+
+        return type;
+    }
 
     /// <summary>Returns a new node whose operands and result have the derived collation.</summary>
     /// <param name="node">The node.</param>
@@ -132,9 +150,12 @@ internal static class CollationRules
             PatternFunctions.CheckCollation(text, ignoresCase: name.EndsWith('*'), collation);
         }
 
-        return search is not null && collation is { IsDeterministic: false }
-            ? throw new SqlException(SqlStates.FeatureNotSupported, $"nondeterministic collations are not supported for {search}")
-            : [.. arguments.Select(value => Relabel(value, collation, other => other == collation))];
+        if (search is not null && collation is { IsDeterministic: false })
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, $"nondeterministic collations are not supported for {search}");
+        }
+
+        return [.. arguments.Select(value => Relabel(value, collation, other => other == collation))];
     }
 
     private static string? SearchOf(string name, ImmutableArray<Expression> arguments) => name switch
@@ -155,8 +176,12 @@ internal static class CollationRules
         Func<Collation?, bool> fits = comparison is ComparisonOperator.Equal or ComparisonOperator.NotEqual
             ? other => Collation.EqualityOf(other) == Collation.EqualityOf(collation)
             : other => other?.Order == collation?.Order;
-        return collation == Collation.Undecided ? throw UndecidedOrder.Error("string comparison")
-            : node.WithChildren([.. node.Children.Select(value => Relabel(value, collation, fits))]);
+        if (collation == Collation.Undecided)
+        {
+            throw UndecidedOrder.Error("string comparison");
+        }
+
+        return node.WithChildren([.. node.Children.Select(value => Relabel(value, collation, fits))]);
     }
 
     private static Expression Relabel(Expression value, Collation? collation, Func<Collation?, bool> fits) => WithoutCollate(value) switch

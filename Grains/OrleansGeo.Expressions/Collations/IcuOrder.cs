@@ -29,8 +29,18 @@ internal sealed class IcuOrder : TextOrder
 
     /// <summary>The locale without a language.</summary>
     /// <exception cref="SqlException">There is a <see cref="LoadFailure"/>.</exception>
-    public static UCultureInfo Root =>
-        LoadFailure is { } why ? throw new SqlException(SqlStates.WrongObjectState, why) : UCultureInfo.InvariantCulture;
+    public static UCultureInfo Root
+    {
+        get
+        {
+            if (LoadFailure is { } why)
+            {
+                throw new SqlException(SqlStates.WrongObjectState, why);
+            }
+
+            return UCultureInfo.InvariantCulture;
+        }
+    }
 
     public override bool IsDeterministic { get; }
 

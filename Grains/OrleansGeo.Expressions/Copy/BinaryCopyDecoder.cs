@@ -30,7 +30,12 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, Recoder? recoder) : C
         var count = _rest.IsEmpty ? CopyLayout.Trailer : BinaryPrimitives.ReadInt16BigEndian(Take(sizeof(short)));
         if (count == CopyLayout.Trailer)
         {
-            return _rest.IsEmpty ? false : throw Malformed("received copy data after EOF marker");
+            if (!_rest.IsEmpty)
+            {
+                throw Malformed("received copy data after EOF marker");
+            }
+
+            return false;
         }
 
         if (count != row.Length)
@@ -103,9 +108,17 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, Recoder? recoder) : C
 
     private ReadOnlySpan<byte> Take(int length)
     {
-        var taken = length < 0 ? throw Malformed("invalid field size")
-            : length > _rest.Length ? throw Malformed("unexpected EOF in COPY data")
-            : _rest.Span[..length];
+        if (length < 0)
+        {
+            throw Malformed("invalid field size");
+        }
+
+        if (length > _rest.Length)
+        {
+            throw Malformed("unexpected EOF in COPY data");
+        }
+
+        var taken = _rest.Span[..length];
         _rest = _rest[length..];
         return taken;
     }

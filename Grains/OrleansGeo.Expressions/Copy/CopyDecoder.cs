@@ -25,9 +25,20 @@ internal abstract class CopyDecoder(CopyLayout layout)
 
     /// <summary>Returns the unread rest of the earlier data, followed by the next.</summary>
     /// <exception cref="SqlException">The rest is too long.</exception>
-    public static ReadOnlyMemory<byte> Join(ReadOnlySpan<byte> rest, ReadOnlyMemory<byte> next) => rest.IsEmpty ? next
-        : rest.Length <= RestBytesMax ? (byte[])[.. rest, .. next.Span]
-        : throw new SqlException(SqlStates.LimitExceeded, $"a row of the COPY is longer than {RestBytesMax >> 20} MiB");
+    public static ReadOnlyMemory<byte> Join(ReadOnlySpan<byte> rest, ReadOnlyMemory<byte> next)
+    {
+        if (rest.IsEmpty)
+        {
+            return next;
+        }
+
+        if (rest.Length > RestBytesMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a row of the COPY is longer than {RestBytesMax >> 20} MiB");
+        }
+
+        return (byte[])[.. rest, .. next.Span];
+    }
 
     /// <summary>Takes the next piece of the data. All whole rows of the earlier ones must be read.</summary>
     /// <inheritdoc cref="CopyInput.Open" path="/exception"/>

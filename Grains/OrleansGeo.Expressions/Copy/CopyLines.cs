@@ -82,7 +82,12 @@ internal sealed class CopyLines(CopyOptions options)
 
         // pg_restore sends empty lines after the marker.
         _position += Rest.IndexOfAnyExcept("\r\n"u8) < 0 ? Rest.Length : 0;
-        return Rest.IsEmpty ? true : throw CopyDecoder.Malformed(@"data follows the end-of-copy marker \.");
+        if (!Rest.IsEmpty)
+        {
+            throw CopyDecoder.Malformed(@"data follows the end-of-copy marker \.");
+        }
+
+        return true;
     }
 
     private void TakeLineEnd()
@@ -132,8 +137,13 @@ internal sealed class CopyLines(CopyOptions options)
         var (quote, escape) = ((byte)options.Quote, (byte)options.Escape);
         while (true)
         {
-            Append(Rest.IndexOfAny(quote, escape) is >= 0 and var plain ? plain
-                : HasMore ? Rest.Length : throw CopyDecoder.Malformed("unterminated CSV quoted field"));
+            var plain = Rest.IndexOfAny(quote, escape);
+            if (plain < 0 && !HasMore)
+            {
+                throw CopyDecoder.Malformed("unterminated CSV quoted field");
+            }
+
+            Append(plain < 0 ? Rest.Length : plain);
             if (Rest.IsEmpty)
             {
                 return;

@@ -30,7 +30,12 @@ internal sealed class DomainCheck(string name, string text, Func<Expression> bin
         instance.Context.WorkBytes = 0;
         var result = instance.Context.EvaluateBounded(instance.Evaluate, [value]);
         workBytes += instance.Context.WorkBytes;
-        return workBytes <= WorkBytesMax ? !result.IsFalse : throw ValueLimits.TooManySteps("checking a value of a domain");
+        if (workBytes > WorkBytesMax)
+        {
+            throw ValueLimits.TooManySteps("checking a value of a domain");
+        }
+
+        return !result.IsFalse;
     }
 
     private sealed record Instance(Evaluator Evaluate, EvaluationContext Context);

@@ -35,7 +35,15 @@ internal sealed class EnumBehavior(EnumType definition) : StringBehavior
 
     public override bool Holds(SqlType type, SqlType other) => other.Enum is { } earlier && definition.Extends(earlier);
 
-    private string Checked(string label) => Positions.ContainsKey(label) ? label : throw new SqlException(
-        SqlStates.InvalidTextRepresentation,
-        $"invalid input value for enum {definition.Identity.Display}: \"{ValueLimits.Excerpt(label)}\"");
+    private string Checked(string label)
+    {
+        if (!Positions.ContainsKey(label))
+        {
+            throw new SqlException(
+                SqlStates.InvalidTextRepresentation,
+                $"invalid input value for enum {definition.Identity.Display}: \"{ValueLimits.Excerpt(label)}\"");
+        }
+
+        return label;
+    }
 }

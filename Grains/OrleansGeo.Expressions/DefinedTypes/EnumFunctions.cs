@@ -14,8 +14,15 @@ internal static class EnumFunctions
         catalog.Add("enum_range", [any, any], SqlType.AnyArray, static call => Range(call.TypeOf(0), call[0], call[1]), Traits);
     }
 
-    private static SqlValue LabelAt(EnumType type, Index position) => !type.Labels.IsEmpty ? SqlValue.Text(type.Labels[position])
-        : throw new SqlException(SqlStates.WrongObjectState, $"enum {type.Identity.Display} contains no values");
+    private static SqlValue LabelAt(EnumType type, Index position)
+    {
+        if (type.Labels.IsEmpty)
+        {
+            throw new SqlException(SqlStates.WrongObjectState, $"enum {type.Identity.Display} contains no values");
+        }
+
+        return SqlValue.Text(type.Labels[position]);
+    }
 
     private static SqlValue Range(SqlType type, SqlValue first, SqlValue last) => SqlValue.Array(
     [

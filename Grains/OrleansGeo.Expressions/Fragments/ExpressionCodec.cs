@@ -274,11 +274,16 @@ internal static class ExpressionCodec
     }
 
     private static T Find<T>(string signature, int arguments)
-        where T : Routine =>
-        Signatures.Find(signature) is T routine
-        && (arguments == routine.Parameters.Length || (routine.IsVariadic && arguments > routine.Parameters.Length))
-            ? routine
-            : throw new CodecException($"this build has no function {ValueLimits.Excerpt(signature)} for {arguments} arguments");
+        where T : Routine
+    {
+        if (Signatures.Find(signature) is not T routine
+            || arguments < routine.Parameters.Length || (arguments > routine.Parameters.Length && !routine.IsVariadic))
+        {
+            throw new CodecException($"this build has no function {ValueLimits.Excerpt(signature)} for {arguments} arguments");
+        }
+
+        return routine;
+    }
 
     // A class of its own, because to build the catalog of functions takes too long for the thread of a node.
     private static class Signatures

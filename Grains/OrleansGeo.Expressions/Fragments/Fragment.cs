@@ -42,7 +42,12 @@ internal sealed record Fragment(ImmutableArray<SqlType> Inputs)
     /// <exception cref="CodecException">The bytes are not a fragment that this build knows.</exception>
     public static Fragment Decode(ReadOnlySpan<byte> bytes)
     {
-        var reader = bytes.Length <= BytesMax ? new CodecReader(bytes) : throw new CodecException($"a fragment has {bytes.Length} bytes");
+        if (bytes.Length > BytesMax)
+        {
+            throw new CodecException($"a fragment has {bytes.Length} bytes");
+        }
+
+        var reader = new CodecReader(bytes);
         reader.ReadVersion("a fragment", Version);
         var inputs = reader.ReadList(static (ref r) => r.ReadType());
         ItemReader<Expression> read = (ref r) => r.ReadExpression(inputs.Length);
@@ -55,10 +60,13 @@ internal sealed record Fragment(ImmutableArray<SqlType> Inputs)
                 r.ReadList(read), r.ReadList((ref a) => new FragmentAggregate(a.ReadAggregate(inputs.Length), a.ReadOptional(read))))),
         };
         reader.ExpectEnd("a fragment");
-        return (fragment.Order.IsEmpty || (fragment is { TopRows: > 0 and <= TopRowsMax, Grouping: null }))
-            && fragment.Grouping?.Aggregates.All(static one => one.Call.CanMerge) != false
-            ? fragment
-            : throw new CodecException("a fragment has an invalid limit, or an aggregate without a partial state");
+        if ((!fragment.Order.IsEmpty && fragment is not { TopRows: > 0 and <= TopRowsMax, Grouping: null })
+            || fragment.Grouping?.Aggregates.All(static one => one.Call.CanMerge) == false)
+        {
+            throw new CodecException("a fragment has an invalid limit, or an aggregate without a partial state");
+        }
+
+        return fragment;
     }
 
     /// <summary>Returns null if the fragment is too large. Each node must pass <see cref="ExpressionCodec.CanWrite"/>.</summary>

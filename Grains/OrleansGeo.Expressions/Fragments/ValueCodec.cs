@@ -44,8 +44,12 @@ internal static class ValueCodec
             return type;
         }
 
-        var scalar = modifiers.Length <= ModifiersMax ? Checked(() => SqlType.Named(type.ShortName, modifiers))
-            : throw new CodecException($"a type has {modifiers.Length} modifiers");
+        if (modifiers.Length > ModifiersMax)
+        {
+            throw new CodecException($"a type has {modifiers.Length} modifiers");
+        }
+
+        var scalar = Checked(() => SqlType.Named(type.ShortName, modifiers));
         return type.Element is null ? scalar : scalar.ToArray();
     }
 
@@ -66,9 +70,16 @@ internal static class ValueCodec
     /// <summary>Writes a text. UTF-8 would change one with an unpaired surrogate.</summary>
     public static void WriteUtf16(this CodecWriter writer, string text) => writer.WriteBytes(MemoryMarshal.AsBytes(text.AsSpan()));
 
-    public static string ReadUtf16(this ref CodecReader reader) => reader.ReadBytes() is var bytes && bytes.Length % sizeof(char) == 0
-        ? new(MemoryMarshal.Cast<byte, char>(bytes))
-        : throw new CodecException("a text ends inside a character");
+    public static string ReadUtf16(this ref CodecReader reader)
+    {
+        var bytes = reader.ReadBytes();
+        if (bytes.Length % sizeof(char) != 0)
+        {
+            throw new CodecException("a text ends inside a character");
+        }
+
+        return new(MemoryMarshal.Cast<byte, char>(bytes));
+    }
 
     /// <summary>Creates a value from decoded parts, and reports an error of SQL as malformed bytes.</summary>
     public static T Checked<T>(Func<T> create)

@@ -28,8 +28,12 @@ internal static class ByteFunctions
     private static int IndexOf(Invocation call, int positionsPerByte)
     {
         var (position, count) = (call[1].AsInt64, (long)call[0].AsBytes.Length * positionsPerByte);
-        return position >= 0 && position < count ? (int)(position / positionsPerByte)
-            : throw new SqlException(SqlStates.ArraySubscriptError, $"index {position} out of valid range, 0..{count - 1}");
+        if (position < 0 || position >= count)
+        {
+            throw new SqlException(SqlStates.ArraySubscriptError, $"index {position} out of valid range, 0..{count - 1}");
+        }
+
+        return (int)(position / positionsPerByte);
     }
 
     private static SqlValue SetBit(Invocation call)

@@ -28,7 +28,7 @@ internal static class FloatFunctions
         AddUnary(catalog, Math.Ceiling, "ceil", "ceiling");
         AddUnary(catalog, Math.Floor, "floor");
         AddUnary(catalog, x => x > 0 ? 1 : x < 0 ? -1 : 0, "sign");
-        AddUnary(catalog, x => x < 0 ? throw NumericPowers.NegativeRoot() : Math.Sqrt(x), "sqrt", "|/");
+        AddUnary(catalog, Sqrt, "sqrt", "|/");
         AddUnary(catalog, Math.Cbrt, "cbrt", "||/");
         AddUnary(catalog, x => Wide.Checked(Math.Exp(x), double.IsInfinity(x), double.IsInfinity(x)).AsDouble, "exp");
         AddUnary(catalog, x => Math.Log(Positive(x)), "ln");
@@ -62,8 +62,14 @@ internal static class FloatFunctions
         catalog.Add("*", left, right, result, (a, b) =>
             width.Checked(a.AsDouble * b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || b.AsDouble == 0));
         catalog.Add("/", left, right, result, (a, b) =>
-            b.AsDouble == 0 && !double.IsNaN(a.AsDouble) ? throw NumericArithmetic.DivisionByZero()
-            : width.Checked(a.AsDouble / b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || double.IsInfinity(b.AsDouble)));
+        {
+            if (b.AsDouble == 0 && !double.IsNaN(a.AsDouble))
+            {
+                throw NumericArithmetic.DivisionByZero();
+            }
+
+            return width.Checked(a.AsDouble / b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || double.IsInfinity(b.AsDouble));
+        });
     }
 
     private static void AddUnary(FunctionCatalog catalog, Func<double, double> body, params ReadOnlySpan<string> names)
@@ -94,6 +100,23 @@ internal static class FloatFunctions
         return x;
     }
 
-    public static double AtMost(double x, double magnitude) =>
-        Math.Abs(x) > magnitude ? throw new SqlException(SqlStates.NumericOutOfRange, "input is out of range") : x;
+    private static double Sqrt(double x)
+    {
+        if (x < 0)
+        {
+            throw NumericPowers.NegativeRoot();
+        }
+
+        return Math.Sqrt(x);
+    }
+
+    public static double AtMost(double x, double magnitude)
+    {
+        if (Math.Abs(x) > magnitude)
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, "input is out of range");
+        }
+
+        return x;
+    }
 }

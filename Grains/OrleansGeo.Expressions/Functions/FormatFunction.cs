@@ -13,7 +13,18 @@ internal sealed class FormatFunction
 
     private FormatFunction(Invocation call) => (_call, _pattern) = (call, call[0].AsText);
 
-    private char Next => _position < _pattern.Length ? _pattern[_position] : throw Invalid("unterminated format() type specifier");
+    private char Next
+    {
+        get
+        {
+            if (_position >= _pattern.Length)
+            {
+                throw Invalid("unterminated format() type specifier");
+            }
+
+            return _pattern[_position];
+        }
+    }
 
     public static void AddTo(FunctionCatalog catalog)
     {
@@ -69,10 +80,20 @@ internal sealed class FormatFunction
             (widthPosition, width) = takesWidth ? (AsPosition(ReadNumber()), default(int?)) : (default(int?), ReadNumber());
         }
 
-        var type = Next is 's' or 'I' or 'L' ? _pattern[_position++] : throw Invalid($"unrecognized format() type specifier \"{Next}\"");
+        if (Next is not ('s' or 'I' or 'L'))
+        {
+            throw Invalid($"unrecognized format() type specifier \"{Next}\"");
+        }
+
+        var type = _pattern[_position++];
         var least = takesWidth ? TakeWidth(widthPosition) : width ?? 0;
         var text = Quote(TakeText(position), type);
-        var padding = Math.Max(0, (least == int.MinValue ? throw TooLarge() : Math.Abs(least)) - CodePoints.Count(text));
+        if (least == int.MinValue)
+        {
+            throw TooLarge();
+        }
+
+        var padding = Math.Max(0, Math.Abs(least) - CodePoints.Count(text));
         ValueLimits.CheckLength((long)_result.Length + text.Length + padding);
         isLeft |= least < 0;
         _result.Append(' ', isLeft ? 0 : padding).Append(text).Append(' ', isLeft ? padding : 0);
@@ -84,21 +105,46 @@ internal sealed class FormatFunction
     private string? TakeText(int? position)
     {
         _lastArgument = position ?? _lastArgument + 1;
-        var value = _lastArgument < _call.Count ? _call[_lastArgument] : throw Invalid("too few arguments for format()");
+        if (_lastArgument >= _call.Count)
+        {
+            throw Invalid("too few arguments for format()");
+        }
+
+        var value = _call[_lastArgument];
         _call.Context.Spend(value.WorkBytes);
         return value.IsNull ? null : _call.TypeOf(_lastArgument).Format(value, _call.Context);
     }
 
-    private int? AsPosition(int? number) => number is null ? null
-        : !Accept('$') ? throw Invalid("width argument position must be ended by \"$\"")
-        : number > 0 ? number : throw Invalid("format specifies argument 0, but arguments are numbered from 1");
+    private int? AsPosition(int? number)
+    {
+        if (number is null)
+        {
+            return null;
+        }
+
+        if (!Accept('$'))
+        {
+            throw Invalid("width argument position must be ended by \"$\"");
+        }
+
+        if (number == 0)
+        {
+            throw Invalid("format specifies argument 0, but arguments are numbered from 1");
+        }
+
+        return number;
+    }
 
     private int? ReadNumber()
     {
         long? number = null;
         for (; char.IsAsciiDigit(Next); _position++)
         {
-            number = (10 * (number ?? 0)) + (Next - '0') is <= int.MaxValue and var longer ? longer : throw TooLarge();
+            number = (10 * (number ?? 0)) + (Next - '0');
+            if (number > int.MaxValue)
+            {
+                throw TooLarge();
+            }
         }
 
         return (int?)number;

@@ -51,5 +51,13 @@ internal static class IntegerFunctions
         catalog.Add(">>", type, SqlType.Integer, type, (a, b) => SqlValue.Int64(a.AsInt64 >> ((int)b.AsInt64 & countMask)));
     }
 
-    private static long Divisor(SqlValue value) => value.AsInt64 != 0 ? value.AsInt64 : throw NumericArithmetic.DivisionByZero();
+    private static long Divisor(SqlValue value)
+    {
+        if (value.AsInt64 == 0)
+        {
+            throw NumericArithmetic.DivisionByZero();
+        }
+
+        return value.AsInt64;
+    }
 }

@@ -25,8 +25,7 @@ internal static class MathFunctions
         (string Name, Func<double, double> Compute)[] hyperbolic =
         [
             ("sinh", Math.Sinh), ("cosh", Math.Cosh), ("tanh", Math.Tanh), ("asinh", Math.Asinh),
-            ("acosh", static x => x < 1 ? throw OutOfRange("input") : Math.Acosh(x)),
-            ("atanh", static x => Math.Abs(x) > 1 ? throw OutOfRange("input") : Math.Atanh(x)),
+            ("acosh", Acosh), ("atanh", static x => Math.Atanh(FloatFunctions.AtMost(x, 1))),
         ];
         foreach (var (name, compute) in hyperbolic)
         {
@@ -51,9 +50,24 @@ internal static class MathFunctions
         }
     }
 
+    private static double Acosh(double x)
+    {
+        if (x < 1)
+        {
+            throw OutOfRange("input");
+        }
+
+        return Math.Acosh(x);
+    }
+
     private static SqlValue Factorial(Invocation call)
     {
-        var last = call[0].AsInt64 is >= 0 and <= FactorialMax ? call[0].AsInt64 : throw OutOfRange("the argument of factorial");
+        var last = call[0].AsInt64;
+        if (last is < 0 or > FactorialMax)
+        {
+            throw OutOfRange("the argument of factorial");
+        }
+
         var product = BigInteger.One;
         for (var factor = 2; factor <= last; factor++)
         {
@@ -86,7 +100,12 @@ internal static class MathFunctions
     private static long FloatBucketsBefore(Invocation call)
     {
         var (part, whole) = (call[3].AsInt64 * (call[0].AsDouble - call[1].AsDouble), call[2].AsDouble - call[1].AsDouble);
-        return double.IsFinite(part) && double.IsFinite(whole) ? (long)((part / whole) + 1) - 1 : throw OutOfRange("input");
+        if (!double.IsFinite(part) || !double.IsFinite(whole))
+        {
+            throw OutOfRange("input");
+        }
+
+        return (long)((part / whole) + 1) - 1;
     }
 
     private static long ExactBucketsBefore(Invocation call)
@@ -128,8 +147,15 @@ internal static class MathFunctions
 
     private static BigInteger Scaled(Numeric number, int scale) => number.Unscaled * Numeric.PowerOfTen(scale - number.Scale);
 
-    private static SqlValue Fit(BigInteger number, SqlType type) =>
-        number <= (type == SqlType.Integer ? int.MaxValue : long.MaxValue) ? SqlValue.Int64((long)number) : throw OutOfRange(type.Name);
+    private static SqlValue Fit(BigInteger number, SqlType type)
+    {
+        if (number > (type == SqlType.Integer ? int.MaxValue : long.MaxValue))
+        {
+            throw OutOfRange(type.Name);
+        }
+
+        return SqlValue.Int64((long)number);
+    }
 
     private static SqlException OutOfRange(string subject) => new(SqlStates.NumericOutOfRange, $"{subject} is out of range");
 }

@@ -44,8 +44,12 @@ internal sealed class NumberReader(NumberPattern pattern, string text)
         }
 
         var number = Numeric.Parse($"{_sign}{_digits}");
-        return number.IsZero || number.Exponent < pattern.WholeDigits ? number
-            : throw new SqlException(SqlStates.NumericOutOfRange, "the number has more digits before its point than the pattern");
+        if (!number.IsZero && number.Exponent >= pattern.WholeDigits)
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, "the number has more digits before its point than the pattern");
+        }
+
+        return number;
     }
 
     private char Peek(int ahead = 0) => _next + ahead < text.Length ? text[_next + ahead] : '\0';
@@ -67,7 +71,12 @@ internal sealed class NumberReader(NumberPattern pattern, string text)
         }
 
         // PostgreSQL would use up one place for each of its bytes.
-        var next = char.IsAscii(Peek()) ? Peek() : throw SqlException.Unsupported("a character outside of ASCII in the place of a digit");
+        var next = Peek();
+        if (!char.IsAscii(next))
+        {
+            throw SqlException.Unsupported("a character outside of ASCII in the place of a digit");
+        }
+
         var isRead = next == '.' ? pattern.Has(".") && _fractionDigits is null
             : char.IsAsciiDigit(next) && _fractionDigits != pattern.FractionDigits;
         if (isRead)

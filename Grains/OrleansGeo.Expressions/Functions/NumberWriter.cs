@@ -77,8 +77,12 @@ internal sealed class NumberWriter
         }
         else if (_pattern.Has("PR"))
         {
-            (_prefix, _suffix) = _pattern.HasFixedSign ? throw SqlException.Unsupported("PR with another sign in the pattern of a number")
-                : _isNegative ? ("<", ">") : (_blank, _blank);
+            if (_pattern.HasFixedSign)
+            {
+                throw SqlException.Unsupported("PR with another sign in the pattern of a number");
+            }
+
+            (_prefix, _suffix) = _isNegative ? ("<", ">") : (_blank, _blank);
         }
         else if (!_pattern.Has("MI") && !_pattern.Has("SG"))
         {

@@ -28,7 +28,12 @@ internal static class Overloads
         if (chosen is null)
         {
             candidates.RemoveAll(routine => !Accepts(routine, arguments));
-            chosen = candidates.Count == 0 ? throw Missing(name, arguments, isOperator) : FindBest(candidates, arguments)
+            if (candidates.Count == 0)
+            {
+                throw Missing(name, arguments, isOperator);
+            }
+
+            chosen = FindBest(candidates, arguments)
                 ?? throw new SqlException(SqlStates.AmbiguousFunction, $"{Describe(name, arguments, isOperator)} is not unique");
         }
 

@@ -65,8 +65,15 @@ internal sealed record PolymorphicBinding(SqlType? Element, SqlType Compatible)
         _ => type,
     };
 
-    private static SqlType ArrayOf(SqlType element) => element.Element is null ? element.ToArray()
-        : throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {element.Name}");
+    private static SqlType ArrayOf(SqlType element)
+    {
+        if (element.Element is not null)
+        {
+            throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {element.Name}");
+        }
+
+        return element.ToArray();
+    }
 
     private SqlType KnownElement() => Element
         ?? throw new SqlException(SqlStates.DatatypeMismatch, "could not determine polymorphic type because input has type unknown");

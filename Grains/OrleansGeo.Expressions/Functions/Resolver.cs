@@ -29,12 +29,14 @@ internal sealed class Resolver(EvaluationContext context)
     public static SqlType CommonType(IReadOnlyList<SqlType> types, string construct)
     {
         var known = types.Where(type => type.Kind != TypeKind.Unknown);
-        return TypeCategories.FindCommon(types) is not { } common
-            ? throw new SqlException(SqlStates.DatatypeMismatch, $"{construct} types {known.First().Name} and "
-                + $"{known.First(type => type.Category() != known.First().Category()).Name} cannot be matched")
-            : types.Count > 0 && types[0].HasModifiers && types[0].WithCollation(common.Collation) is var first
-                && types.All(type => type.WithCollation(common.Collation) == first) ? first
-            : common;
+        if (TypeCategories.FindCommon(types) is not { } common)
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, $"{construct} types {known.First().Name} and "
+                + $"{known.First(type => type.Category() != known.First().Category()).Name} cannot be matched");
+        }
+
+        return types.Count > 0 && types[0].HasModifiers && types[0].WithCollation(common.Collation) is var first
+            && types.All(type => type.WithCollation(common.Collation) == first) ? first : common;
     }
 
     /// <summary>Converts to exactly this type, or fails with 42846. An unknown literal is read now, and becomes a constant.</summary>
@@ -97,10 +99,16 @@ internal sealed class Resolver(EvaluationContext context)
     }
 
     /// <summary>Returns the argument of WHERE, AND, LIMIT and the like as the type that it must have, or fails with 42804.</summary>
-    public Expression Require(Expression operand, SqlType type, string construct) =>
-        Conversions.Exists(operand.Type, type, CastContext.Assignment) ? Cast(operand, type, CastContext.Assignment)
-            : throw new SqlException(
+    public Expression Require(Expression operand, SqlType type, string construct)
+    {
+        if (!Conversions.Exists(operand.Type, type, CastContext.Assignment))
+        {
+            throw new SqlException(
                 SqlStates.DatatypeMismatch, $"argument of {construct} must be type {type.Name}, not type {operand.Type.Name}");
+        }
+
+        return Cast(operand, type, CastContext.Assignment);
+    }
 
     /// <summary>Makes an unknown literal a text, as an output column or a sort key needs it.</summary>
     public Expression Known(Expression operand) =>
@@ -213,8 +221,12 @@ internal sealed class Resolver(EvaluationContext context)
         }
 
         var (operand, needed) = (test.Children[0], test.Children[1].Type);
-        var elements = needed.Element is null ? Comparable(array, needed.WithoutModifiers.ToArray())
-            : throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {needed.Name}");
+        if (needed.Element is not null)
+        {
+            throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {needed.Name}");
+        }
+
+        var elements = Comparable(array, needed.WithoutModifiers.ToArray());
         return WithCollation(test is Comparison comparison ? new Quantified(comparison.Operator, operand, elements, isAll)
             : new Call(SpecialForms.Quantified(((Call)test).Function, isAll), [operand, elements], SqlType.Boolean));
     }
@@ -273,8 +285,12 @@ internal sealed class Resolver(EvaluationContext context)
                 ArrayConstructor.Of([.. elements.Select(element => Convert(element, target, CastContext.Explicit))], target));
         }
 
-        var (unified, type) = !elements.IsEmpty ? Unify(elements, "ARRAY")
-            : throw new SqlException(SqlStates.IndeterminateDatatype, "cannot determine type of empty array");
+        if (elements.IsEmpty)
+        {
+            throw new SqlException(SqlStates.IndeterminateDatatype, "cannot determine type of empty array");
+        }
+
+        var (unified, type) = Unify(elements, "ARRAY");
         return CollationRules.Apply(ArrayConstructor.Of(unified, type));
     }
 
@@ -326,10 +342,20 @@ internal sealed class Resolver(EvaluationContext context)
         CollationRules.Apply(node, node is Call call ? CaseOf(call.Function.Name, call.Arguments) : null);
 
     // Returns the collation that a function takes in place of the default one.
-    private Collation? CaseOf(string function, ImmutableArray<Expression> arguments) =>
-        !(HasAsciiCase || context.RefusesDefaultCase) || !CollationRules.UsesDefaultCase(function, arguments) ? null
-        : HasAsciiCase ? Collation.OfBytes("C")
-        : throw SqlException.Unsupported($"in a database with LC_CTYPE \"C\", {function} without COLLATE \"C\" in this place");
+    private Collation? CaseOf(string function, ImmutableArray<Expression> arguments)
+    {
+        if (!(HasAsciiCase || context.RefusesDefaultCase) || !CollationRules.UsesDefaultCase(function, arguments))
+        {
+            return null;
+        }
+
+        if (!HasAsciiCase)
+        {
+            throw SqlException.Unsupported($"in a database with LC_CTYPE \"C\", {function} without COLLATE \"C\" in this place");
+        }
+
+        return Collation.OfBytes("C");
+    }
 
     private Expression Extreme(ScalarFunction function, ImmutableArray<Expression> operands, string construct)
     {

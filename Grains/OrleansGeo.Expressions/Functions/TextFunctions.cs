@@ -33,9 +33,15 @@ internal static class TextFunctions
     }
 
     /// <summary>Returns the counts of the items before the start of a substring, and before its end.</summary>
-    public static (long Start, long End) SubstringBounds(long start, long count) => count >= 0
-        ? (Math.Max(start - 1, 0), Math.Max(start - 1 + count, 0))
-        : throw new SqlException(SqlStates.SubstringError, "negative substring length not allowed");
+    public static (long Start, long End) SubstringBounds(long start, long count)
+    {
+        if (count < 0)
+        {
+            throw new SqlException(SqlStates.SubstringError, "negative substring length not allowed");
+        }
+
+        return (Math.Max(start - 1, 0), Math.Max(start - 1 + count, 0));
+    }
 
     /// <summary>Returns the counts of the items before the part that overlay removes, and before the part that follows it.</summary>
     public static (long Start, long End) OverlayBounds(long start, long count) => (

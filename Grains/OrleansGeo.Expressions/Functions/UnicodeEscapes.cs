@@ -44,6 +44,11 @@ internal static class UnicodeEscapes
         }
 
         var text = result.ToString();
-        return DatumText.IsWellFormed(text) ? text : throw new SqlException(SqlStates.SyntaxError, "invalid surrogate pair");
+        if (!DatumText.IsWellFormed(text))
+        {
+            throw new SqlException(SqlStates.SyntaxError, "invalid surrogate pair");
+        }
+
+        return text;
     }
 }

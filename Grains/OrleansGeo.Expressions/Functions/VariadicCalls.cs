@@ -20,9 +20,12 @@ internal static class VariadicCalls
             array = resolver.Require(array, call.Function.Parameters[^1].ToArray(), "VARIADIC");
         }
 
-        return array.Type.Element is null
-            ? throw new SqlException(SqlStates.DatatypeMismatch, "VARIADIC argument must be an array")
-            : new Call(s_withArray[call.Function], [.. call.Arguments[..^1], array], call.Type);
+        if (array.Type.Element is null)
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, "VARIADIC argument must be an array");
+        }
+
+        return new Call(s_withArray[call.Function], [.. call.Arguments[..^1], array], call.Type);
     }
 
     private static ScalarFunction WithArray(ScalarFunction function) => new(

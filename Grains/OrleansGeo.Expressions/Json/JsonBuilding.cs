@@ -45,20 +45,40 @@ internal static class JsonBuilding
     public static string TextOf(SqlValue value, SqlType type, EvaluationContext context) =>
         type.Kind == TypeKind.Boolean ? value.IsTrue ? "true" : "false" : TimeText.ForJson(value, type, context);
 
-    public static string KeyOf(SqlValue value, SqlType type, EvaluationContext context) =>
-        value.IsNull ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be null")
-        : type.Kind is TypeKind.Array or TypeKind.Record || type.IsJson
-            ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be an array, a row or JSON")
-            : TextOf(value, type, context);
+    public static string KeyOf(SqlValue value, SqlType type, EvaluationContext context)
+    {
+        if (value.IsNull)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be null");
+        }
+
+        if (type.Kind is TypeKind.Array or TypeKind.Record || type.IsJson)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be an array, a row or JSON");
+        }
+
+        return TextOf(value, type, context);
+    }
+
+    /// <summary>Fails unless the arguments can be pairs of a key and a value.</summary>
+    public static void RequirePairs(Invocation call)
+    {
+        if (call.Count % 2 != 0)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "argument list must have even number of elements");
+        }
+    }
 
     private static SqlValue BuildArray(Invocation call) =>
         Jsonb.OfElements(Enumerable.Range(0, call.Count).Select(i => From(call[i], call.TypeOf(i), call.Context))).ToValue();
 
-    private static SqlValue BuildObject(Invocation call) => call.Count % 2 != 0
-        ? throw new SqlException(SqlStates.InvalidParameterValue, "argument list must have even number of elements")
-        : Jsonb.OfMembers(Enumerable.Range(0, call.Count / 2).Select(pair => 2 * pair)
+    private static SqlValue BuildObject(Invocation call)
+    {
+        RequirePairs(call);
+        return Jsonb.OfMembers(Enumerable.Range(0, call.Count / 2).Select(pair => 2 * pair)
             .Select(i => (KeyOf(call[i], call.TypeOf(i), call.Context), From(call[i + 1], call.TypeOf(i + 1), call.Context))))
             .ToValue();
+    }
 
     /// <summary>The elements of an array, or the members of an object if there is a type of keys.</summary>
     private sealed class Collected(SqlType? keyType, SqlType valueType, TimeSettings times) : AggregateState

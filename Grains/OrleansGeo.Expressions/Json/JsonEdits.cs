@@ -34,10 +34,15 @@ internal static class JsonEdits
             : Jsonb.OfElements(root.Items.Where(element => element.Kind != JsonKind.String || !removed.Contains(element.Text)));
     }
 
-    public static Jsonb RemoveAt(Jsonb root, long index) =>
-        Container(root, "delete from").Kind == JsonKind.Object
-            ? throw new SqlException(SqlStates.InvalidParameterValue, "cannot delete from object using integer index")
-            : root.Element(index) is null ? root : root.WithoutItem((int)(index < 0 ? index + root.Items.Length : index));
+    public static Jsonb RemoveAt(Jsonb root, long index)
+    {
+        if (Container(root, "delete from").Kind == JsonKind.Object)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "cannot delete from object using integer index");
+        }
+
+        return root.Element(index) is null ? root : root.WithoutItem((int)(index < 0 ? index + root.Items.Length : index));
+    }
 
     /// <summary>
     /// Replaces the value at a path, or removes it if <paramref name="value"/> is null. Only the last step can be created.
@@ -57,17 +62,18 @@ internal static class JsonEdits
 
     private static Jsonb Set(Jsonb node, SqlValue[] path, int level, Jsonb? value, bool creates)
     {
-        var step = path[level].IsNull
-            ? throw new SqlException(SqlStates.NullNotAllowed, $"path element at position {level + 1} is null")
-            : path[level].AsText;
+        if (path[level].IsNull)
+        {
+            throw new SqlException(SqlStates.NullNotAllowed, $"path element at position {level + 1} is null");
+        }
+
+        var step = path[level].AsText;
         if (node.IsScalar)
         {
             return node;
         }
 
-        var index = node.Kind == JsonKind.Object ? node.IndexOf(step)
-            : IndexOf(step) is { } given ? given + (given < 0 ? node.Items.Length : 0)
-            : throw new SqlException(SqlStates.InvalidTextRepresentation, $"path element at position {level + 1} is not an integer");
+        var index = node.Kind == JsonKind.Object ? node.IndexOf(step) : IndexInArray(node, step, level);
         var isLast = level == path.Length - 1;
         if (index >= 0 && index < node.Items.Length)
         {
@@ -86,8 +92,22 @@ internal static class JsonEdits
             ? index
             : null;
 
+    private static int IndexInArray(Jsonb array, string step, int level)
+    {
+        var given = IndexOf(step)
+            ?? throw new SqlException(SqlStates.InvalidTextRepresentation, $"path element at position {level + 1} is not an integer");
+        return given < 0 ? given + array.Items.Length : given;
+    }
+
     private static ImmutableArray<Jsonb> ElementsOf(Jsonb value) => value.Kind == JsonKind.Array ? value.Items : [value];
 
-    private static Jsonb Container(Jsonb value, string action) =>
-        value.IsScalar ? throw new SqlException(SqlStates.InvalidParameterValue, $"cannot {action} scalar") : value;
+    private static Jsonb Container(Jsonb value, string action)
+    {
+        if (value.IsScalar)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, $"cannot {action} scalar");
+        }
+
+        return value;
+    }
 }

@@ -100,8 +100,15 @@ internal static class JsonFunctions
 
     private static IEnumerable<string> TextsOf(SqlValue array) => array.AsArray.Where(text => !text.IsNull).Select(text => text.AsText);
 
-    private static Jsonb Expect(SqlValue value, string typeName, string action) => Jsonb.Of(value) is var json && json.TypeName == typeName
-        ? json
-        : throw new SqlException(SqlStates.InvalidParameterValue,
-            $"cannot {action} a jsonb {json.TypeName}; it must be of type {typeName}");
+    private static Jsonb Expect(SqlValue value, string typeName, string action)
+    {
+        var json = Jsonb.Of(value);
+        if (json.TypeName != typeName)
+        {
+            throw new SqlException(
+                SqlStates.InvalidParameterValue, $"cannot {action} a jsonb {json.TypeName}; it must be of type {typeName}");
+        }
+
+        return json;
+    }
 }

@@ -31,13 +31,17 @@ internal static class JsonOrder
         bool Has(Jsonb outer, Jsonb inner)
         {
             context.WorkBytes += StepsPerNode + StepsOf(outer) + StepsOf(inner);
-            return context.WorkBytes > workMax ? throw ValueLimits.TooManySteps("the containment of JSON")
-                : outer.Kind == inner.Kind && inner.Kind switch
-                {
-                    JsonKind.Object => HasMembers(outer, inner),
-                    JsonKind.Array => HasElements(outer, inner),
-                    _ => CompareNodes(outer, inner) == 0,
-                };
+            if (context.WorkBytes > workMax)
+            {
+                throw ValueLimits.TooManySteps("the containment of JSON");
+            }
+
+            return outer.Kind == inner.Kind && inner.Kind switch
+            {
+                JsonKind.Object => HasMembers(outer, inner),
+                JsonKind.Array => HasElements(outer, inner),
+                _ => CompareNodes(outer, inner) == 0,
+            };
         }
 
         static long StepsOf(Jsonb node) => node.IsScalar ? (node.Bytes - Jsonb.NodeBytes) / (node.Kind == JsonKind.Number ? 2 : 16) : 0;

@@ -28,7 +28,12 @@ internal sealed class JsonParser
     {
         var value = ReadValue(depth: 0);
         SkipSpaces();
-        return _position == _text.Length ? value : throw Invalid();
+        if (_position != _text.Length)
+        {
+            throw Invalid();
+        }
+
+        return value;
     }
 
     private Jsonb ReadValue(int depth)
@@ -51,7 +56,12 @@ internal sealed class JsonParser
         var elements = new List<Jsonb>();
         while (!TakeSymbol(']'))
         {
-            elements.Add(elements.Count == 0 || TakeSymbol(',') ? ReadValue(depth) : throw Invalid());
+            if (elements.Count > 0)
+            {
+                ExpectSymbol(',');
+            }
+
+            elements.Add(ReadValue(depth));
         }
 
         return Jsonb.OfElements(elements);
@@ -62,8 +72,14 @@ internal sealed class JsonParser
         var members = new List<(string, Jsonb)>();
         while (!TakeSymbol('}'))
         {
-            var key = members.Count == 0 || TakeSymbol(',') ? ReadString() : throw Invalid();
-            members.Add((key, TakeSymbol(':') ? ReadValue(depth) : throw Invalid()));
+            if (members.Count > 0)
+            {
+                ExpectSymbol(',');
+            }
+
+            var key = ReadString();
+            ExpectSymbol(':');
+            members.Add((key, ReadValue(depth)));
         }
 
         return Jsonb.OfMembers(members);
@@ -80,16 +96,27 @@ internal sealed class JsonParser
             isValid = TakeDigits();
         }
 
-        var number = isValid ? Numeric.Parse(_text[start.._position]) : throw Invalid();
+        if (!isValid)
+        {
+            throw Invalid();
+        }
+
+        var number = Numeric.Parse(_text[start.._position]);
         return _isStored && number.Scale is > 0 and <= StoredScaleMax ? Jsonb.OfStoredNumber(number) : Jsonb.OfNumber(number);
     }
 
     private string ReadString()
     {
-        var text = TakeSymbol('"') ? new StringBuilder() : throw Invalid();
+        ExpectSymbol('"');
+        var text = new StringBuilder();
         while (Next != '"')
         {
-            var character = Next >= ' ' ? _text[_position++] : throw Invalid();
+            if (Next < ' ')
+            {
+                throw Invalid();
+            }
+
+            var character = _text[_position++];
             if (character != '\\')
             {
                 text.Append(character);
@@ -98,10 +125,14 @@ internal sealed class JsonParser
             {
                 AppendCodePoint(text);
             }
+            else if ("\"\\/bfnrt".IndexOf(Next) is >= 0 and var index)
+            {
+                text.Append("\"\\/\b\f\n\r\t"[index]);
+                _position++;
+            }
             else
             {
-                text.Append("\"\\/bfnrt".IndexOf(Next) is >= 0 and var index ? "\"\\/\b\f\n\r\t"[index] : throw Invalid());
-                _position++;
+                throw Invalid();
             }
         }
 
@@ -112,10 +143,21 @@ internal sealed class JsonParser
     private void AppendCodePoint(StringBuilder text)
     {
         var unit = ReadHexadecimal();
-        text.Append(unit == 0 && !_isStored ? throw ZeroRefusal() : unit);
+        if (unit == 0 && !_isStored)
+        {
+            throw ZeroRefusal();
+        }
+
+        text.Append(unit);
         if (char.IsSurrogate(unit))
         {
-            text.Append(Take("\\u") && ReadHexadecimal() is var low && char.IsSurrogatePair(unit, low) ? low : throw Invalid());
+            var low = Take("\\u") ? ReadHexadecimal() : '\0';
+            if (!char.IsSurrogatePair(unit, low))
+            {
+                throw Invalid();
+            }
+
+            text.Append(low);
         }
     }
 
@@ -123,10 +165,13 @@ internal sealed class JsonParser
     {
         var digits = _text.AsSpan(_position, Math.Min(4, _text.Length - _position));
         _position += digits.Length;
-        return digits is [_, _, _, not '\0']
-            && ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit)
-            ? (char)unit
-            : throw Invalid();
+        if (digits is not [_, _, _, not '\0']
+            || !ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit))
+        {
+            throw Invalid();
+        }
+
+        return (char)unit;
     }
 
     private bool TakeDigits()
@@ -153,6 +198,14 @@ internal sealed class JsonParser
         var found = Next == expected;
         _position += found ? 1 : 0;
         return found;
+    }
+
+    private void ExpectSymbol(char expected)
+    {
+        if (!TakeSymbol(expected))
+        {
+            throw Invalid();
+        }
     }
 
     private void SkipSpaces()

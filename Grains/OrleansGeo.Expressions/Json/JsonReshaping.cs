@@ -54,8 +54,12 @@ internal static class JsonReshaping
             return JsonEdits.Set(root, path, value, creates: true).ToValue();
         }
 
-        var items = JsonEdits.Find(root, path[..^1]) is { Kind: JsonKind.Array } parent ? parent.Items
-            : throw new SqlException(SqlStates.InvalidParameterValue, "cannot replace existing key; use jsonb_set");
+        if (JsonEdits.Find(root, path[..^1]) is not { Kind: JsonKind.Array } parent)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "cannot replace existing key; use jsonb_set");
+        }
+
+        var items = parent.Items;
         var index = JsonEdits.IndexOf(path[^1].AsText)!.Value;
         var isAfter = call.Count > 3 && call[3].IsTrue;
         var longer = Jsonb.OfElements(items.Insert((index < 0 ? index + items.Length : index) + (isAfter ? 1 : 0), value));
@@ -95,9 +99,15 @@ internal static class JsonReshaping
         }
 
         var pairs = call.Count == 1 ? first.Chunk(2).Select(static two => (First: two[0], Second: two[1])) : first.Zip(call[1].AsArray);
-        return pairs.Select(static pair => (
-            pair.First.IsNull ? throw new SqlException(SqlStates.NullNotAllowed, "a key must not be null") : pair.First.AsText,
-            pair.Second.IsNull ? Jsonb.Null : Jsonb.OfText(pair.Second.AsText)));
+        return pairs.Select(static pair =>
+        {
+            if (pair.First.IsNull)
+            {
+                throw new SqlException(SqlStates.NullNotAllowed, "a key must not be null");
+            }
+
+            return (pair.First.AsText, pair.Second.IsNull ? Jsonb.Null : Jsonb.OfText(pair.Second.AsText));
+        });
     }
 
     private static SqlValue ObjectText(Invocation call)

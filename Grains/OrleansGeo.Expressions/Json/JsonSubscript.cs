@@ -19,14 +19,25 @@ internal static class JsonSubscript
         return new Call(s_assign, [root, resolver.Array([.. steps.Select(step => TextOf(resolver, step))]), part], SqlType.Jsonb);
     }
 
-    private static Expression TextOf(Resolver resolver, Expression step) =>
-        step.Type.IsString || step.Type.Kind is TypeKind.Unknown or TypeKind.SmallInt or TypeKind.Integer
-            ? resolver.Cast(step, SqlType.Text, CastContext.Assignment)
-            : throw new SqlException(SqlStates.DatatypeMismatch, $"a subscript of jsonb must be integer or text, not {step.Type.Name}");
+    private static Expression TextOf(Resolver resolver, Expression step)
+    {
+        if (!step.Type.IsString && step.Type.Kind is not (TypeKind.Unknown or TypeKind.SmallInt or TypeKind.Integer))
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, $"a subscript of jsonb must be integer or text, not {step.Type.Name}");
+        }
 
-    private static SqlValue Assign(Invocation call) => Array.Exists(call[1].AsArray, static step => step.IsNull)
-        ? throw new SqlException(SqlStates.NullNotAllowed, "jsonb subscript in assignment must not be null")
-        : WithPart(Jsonb.Of(call[0]), call[1].AsArray, call[2].IsNull ? Jsonb.Null : Jsonb.Of(call[2])).ToValue();
+        return resolver.Cast(step, SqlType.Text, CastContext.Assignment);
+    }
+
+    private static SqlValue Assign(Invocation call)
+    {
+        if (Array.Exists(call[1].AsArray, static step => step.IsNull))
+        {
+            throw new SqlException(SqlStates.NullNotAllowed, "jsonb subscript in assignment must not be null");
+        }
+
+        return WithPart(Jsonb.Of(call[0]), call[1].AsArray, call[2].IsNull ? Jsonb.Null : Jsonb.Of(call[2])).ToValue();
+    }
 
     private static Jsonb WithPart(Jsonb? node, ReadOnlySpan<SqlValue> path, Jsonb part)
     {
@@ -44,8 +55,12 @@ internal static class JsonSubscript
 
         if (node.Kind != JsonKind.Array)
         {
-            return node.IsScalar ? throw new SqlException(SqlStates.InvalidParameterValue, "cannot assign to a part of a JSON scalar")
-                : Jsonb.OfMembers(node.Members.Append((step, WithPart(node.Member(step), path[1..], part))));
+            if (node.IsScalar)
+            {
+                throw new SqlException(SqlStates.InvalidParameterValue, "cannot assign to a part of a JSON scalar");
+            }
+
+            return Jsonb.OfMembers(node.Members.Append((step, WithPart(node.Member(step), path[1..], part))));
         }
 
         var index = number ?? throw new SqlException(SqlStates.InvalidTextRepresentation, "a subscript of a JSON array must be an integer");

@@ -88,11 +88,16 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
     public static Jsonb OfText(string text) => new(JsonKind.String, SqlValue.Text(text), BytesOfText(text));
 
     /// <summary>Returns a finite number. It counts with the size of its text, which 1e999 makes far longer than its input.</summary>
-    public static Jsonb OfNumber(Numeric number) =>
-        number.Scale > DigitsMax || (number.Unscaled.GetBitLength() > DigitsMax && number.Exponent >= DigitsMax)
-            ? throw new SqlException(SqlStates.NumericOutOfRange,
-                $"a JSON number has more than {DigitsMax} digits before or after its point")
-            : OfStoredNumber(number);
+    public static Jsonb OfNumber(Numeric number)
+    {
+        if (number.Scale > DigitsMax || (number.Unscaled.GetBitLength() > DigitsMax && number.Exponent >= DigitsMax))
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange,
+                $"a JSON number has more than {DigitsMax} digits before or after its point");
+        }
+
+        return OfStoredNumber(number);
+    }
 
     /// <summary>Does the same for a number within the limits of stored JSON, which allow more digits after the point.</summary>
     public static Jsonb OfStoredNumber(Numeric number) =>
@@ -110,11 +115,25 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
 
     public static long BytesOfText(string text) => 24 + (2L * text.Length);
 
-    public static long CheckBytes(long bytes) => bytes <= BytesMax ? bytes
-        : throw new SqlException(SqlStates.LimitExceeded, $"the JSON value would need more than the limit of {BytesMax >> 20} MiB");
+    public static long CheckBytes(long bytes)
+    {
+        if (bytes > BytesMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"the JSON value would need more than the limit of {BytesMax >> 20} MiB");
+        }
 
-    public static int CheckDepth(int depth) => depth <= DepthMax ? depth
-        : throw new SqlException(SqlStates.TooComplex, $"the JSON value is nested deeper than the limit of {DepthMax} levels");
+        return bytes;
+    }
+
+    public static int CheckDepth(int depth)
+    {
+        if (depth > DepthMax)
+        {
+            throw new SqlException(SqlStates.TooComplex, $"the JSON value is nested deeper than the limit of {DepthMax} levels");
+        }
+
+        return depth;
+    }
 
     public SqlValue ToValue() => SqlValue.Object(this);
 

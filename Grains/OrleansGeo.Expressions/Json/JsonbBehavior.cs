@@ -16,10 +16,15 @@ internal sealed class JsonbBehavior : TypeBehavior
 
     public override string Format(SqlValue value, EvaluationContext context) => JsonText.Format(Jsonb.Of(value));
 
-    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
-        reader.Read<byte>() is var version and not BinaryVersion
-            ? throw WireReader.Malformed($"unsupported jsonb version number {version}")
-            : Parse(reader.ReadText(), context);
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context)
+    {
+        if (reader.Read<byte>() is var version and not BinaryVersion)
+        {
+            throw WireReader.Malformed($"unsupported jsonb version number {version}");
+        }
+
+        return Parse(reader.ReadText(), context);
+    }
 
     public override void WriteBinary(IBufferWriter<byte> output, SqlValue value)
     {

@@ -52,8 +52,8 @@ internal static class VerbatimJsonBuilding
 
     private static SqlValue BuildObject(Invocation call)
     {
-        var writer = call.Count % 2 == 0 ? new Writer(call.Context)
-            : throw new SqlException(SqlStates.InvalidParameterValue, "argument list must have even number of elements");
+        JsonBuilding.RequirePairs(call);
+        var writer = new Writer(call.Context);
         for (var i = 0; i < call.Count; i += 2)
         {
             writer.Append(i > 0 ? ", " : "").AppendKey(call[i], call.TypeOf(i)).Write(call[i + 1], call.TypeOf(i + 1));

@@ -102,7 +102,14 @@ internal static class VerbatimJsonFunctions
         _ => "boolean",
     };
 
-    private static JsonElement Expect(JsonElement node, string typeName, string action) => TypeNameOf(node) == typeName ? node
-        : throw new SqlException(
-            SqlStates.InvalidParameterValue, $"cannot {action} a json {TypeNameOf(node)}; it must be of type {typeName}");
+    private static JsonElement Expect(JsonElement node, string typeName, string action)
+    {
+        if (TypeNameOf(node) != typeName)
+        {
+            throw new SqlException(
+                SqlStates.InvalidParameterValue, $"cannot {action} a json {TypeNameOf(node)}; it must be of type {typeName}");
+        }
+
+        return node;
+    }
 }

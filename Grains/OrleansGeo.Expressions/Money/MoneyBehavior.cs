@@ -19,12 +19,26 @@ internal sealed class MoneyBehavior : NumericBehavior
     public static BigInteger CentsOf(SqlValue number) => number.AsNumeric.Round(Scale).Unscaled;
 
     /// <summary>Returns an amount, or fails with 22003.</summary>
-    public static SqlValue FromCents(BigInteger cents) =>
-        cents >= long.MinValue && cents <= long.MaxValue ? new Numeric(cents, Scale).ToValue() : throw OutOfRange();
+    public static SqlValue FromCents(BigInteger cents)
+    {
+        if (cents < long.MinValue || cents > long.MaxValue)
+        {
+            throw OutOfRange();
+        }
+
+        return new Numeric(cents, Scale).ToValue();
+    }
 
     /// <summary>Rounds a numeric to an amount. It fails for NaN, an infinity, or a number that is out of range.</summary>
-    public static SqlValue FromNumber(SqlValue number) => number.AsNumeric.IsFinite ? FromCents(CentsOf(number))
-        : throw new SqlException(SqlStates.FeatureNotSupported, $"cannot convert {number.AsNumeric} to money");
+    public static SqlValue FromNumber(SqlValue number)
+    {
+        if (!number.AsNumeric.IsFinite)
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, $"cannot convert {number.AsNumeric} to money");
+        }
+
+        return FromCents(CentsOf(number));
+    }
 
     public static SqlException OutOfRange() => new(SqlStates.NumericOutOfRange, "money out of range");
 
@@ -35,8 +49,12 @@ internal sealed class MoneyBehavior : NumericBehavior
         var isNegative = rest is ['-' or '(', ..];
         rest = SkipSymbol(rest is ['-' or '(' or '+', ..] ? rest[1..] : rest);
         var cents = TakeCents(ref rest);
-        return rest.ContainsAnyExcept(NumericText.Spaces + ")$+-") ? throw InvalidText(Name, text)
-            : FromCents(isNegative || rest.Contains('-') ? -cents : cents);
+        if (rest.ContainsAnyExcept(NumericText.Spaces + ")$+-"))
+        {
+            throw InvalidText(Name, text);
+        }
+
+        return FromCents(isNegative || rest.Contains('-') ? -cents : cents);
     }
 
     public override string Format(SqlValue value, EvaluationContext context)
@@ -68,7 +86,12 @@ internal sealed class MoneyBehavior : NumericBehavior
         {
             if (char.IsAsciiDigit(rest[0]) && decimals != Scale)
             {
-                (cents, decimals) = (cents <= long.MaxValue ? (cents * 10) + (rest[0] - '0') : throw OutOfRange(), decimals + 1);
+                if (cents > long.MaxValue)
+                {
+                    throw OutOfRange();
+                }
+
+                (cents, decimals) = ((cents * 10) + (rest[0] - '0'), decimals + 1);
             }
             else if (rest[0] == '.' && decimals is null)
             {

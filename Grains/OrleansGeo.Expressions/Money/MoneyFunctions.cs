@@ -43,8 +43,24 @@ internal static class MoneyFunctions
     // A BigInteger would be cut off, and not rounded.
     private static double DoubleOf(SqlValue amount) => (long)CentsOf(amount);
 
-    private static SqlValue Rounded(double cents) => double.IsFinite(cents) ? FromCents(new(Math.Round(cents))) : throw OutOfRange();
+    private static SqlValue Rounded(double cents)
+    {
+        if (!double.IsFinite(cents))
+        {
+            throw OutOfRange();
+        }
+
+        return FromCents(new(Math.Round(cents)));
+    }
 
     private static T Divisor<T>(T number)
-        where T : INumber<T> => T.IsZero(number) ? throw NumericArithmetic.DivisionByZero() : number;
+        where T : INumber<T>
+    {
+        if (T.IsZero(number))
+        {
+            throw NumericArithmetic.DivisionByZero();
+        }
+
+        return number;
+    }
 }

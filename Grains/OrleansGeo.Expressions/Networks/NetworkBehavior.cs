@@ -28,8 +28,12 @@ internal sealed class NetworkBehavior(bool isCidr) : TypeBehavior
     public override SqlValue Parse(string text, EvaluationContext context)
     {
         var value = NetworkParser.TryParse(text, isCidr) ?? throw InvalidText(Name, text);
-        return IsValid(value) ? value.ToValue()
-            : throw new SqlException(SqlStates.InvalidTextRepresentation, $"invalid cidr value: \"{text}\" has bits after its mask");
+        if (!IsValid(value))
+        {
+            throw new SqlException(SqlStates.InvalidTextRepresentation, $"invalid cidr value: \"{text}\" has bits after its mask");
+        }
+
+        return value.ToValue();
     }
 
     public override string Format(SqlValue value, EvaluationContext context) =>
@@ -44,7 +48,12 @@ internal sealed class NetworkBehavior(bool isCidr) : TypeBehavior
             [FamilyV6, var mask, _, 16] => new NetworkAddress(reader.Read<UInt128>(), NetworkAddress.V6, mask),
             _ => null,
         };
-        return value is not null && IsValid(value) ? value.ToValue() : throw WireReader.Malformed($"invalid external \"{Name}\" value");
+        if (value is null || !IsValid(value))
+        {
+            throw WireReader.Malformed($"invalid external \"{Name}\" value");
+        }
+
+        return value.ToValue();
     }
 
     public override void WriteBinary(IBufferWriter<byte> output, SqlValue value)

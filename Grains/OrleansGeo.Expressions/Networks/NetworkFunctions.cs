@@ -68,8 +68,15 @@ internal static class NetworkFunctions
             WithMask(a, Math.Min(a.CommonBits(b), Math.Min(a.MaskLength, b.MaskLength))).WithoutHostBits().ToValue());
 
         void AddInFamily(string name, SqlType result, Func<NetworkAddress, NetworkAddress, SqlValue> body) =>
-            Add(catalog, name, [inet, inet], result, call => Of(call[0]).Width == Of(call[1]).Width ? body(Of(call[0]), Of(call[1]))
-                : throw new SqlException(SqlStates.InvalidParameterValue, $"{name} cannot combine addresses of IPv4 and IPv6"));
+            Add(catalog, name, [inet, inet], result, call =>
+            {
+                if (Of(call[0]).Width != Of(call[1]).Width)
+                {
+                    throw new SqlException(SqlStates.InvalidParameterValue, $"{name} cannot combine addresses of IPv4 and IPv6");
+                }
+
+                return body(Of(call[0]), Of(call[1]));
+            });
     }
 
     private static void AddUnary(FunctionCatalog catalog, string name, SqlType result, Func<NetworkAddress, SqlValue> body) =>
@@ -80,14 +87,24 @@ internal static class NetworkFunctions
 
     private static NetworkAddress Of(SqlValue value) => NetworkAddress.Of(value);
 
-    private static NetworkAddress WithMask(NetworkAddress value, long length) => length >= -1 && length <= value.Width
-        ? value with { MaskLength = length == -1 ? value.Width : (int)length }
-        : throw new SqlException(SqlStates.InvalidParameterValue, $"invalid mask length: {length}");
+    private static NetworkAddress WithMask(NetworkAddress value, long length)
+    {
+        if (length < -1 || length > value.Width)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, $"invalid mask length: {length}");
+        }
+
+        return value with { MaskLength = length == -1 ? value.Width : (int)length };
+    }
 
     private static SqlValue Moved(NetworkAddress value, long distance)
     {
         var number = (BigInteger)value.Number + distance;
-        return number.Sign >= 0 && number <= value.AllOnes ? (value with { Number = (UInt128)number }).ToValue()
-            : throw new SqlException(SqlStates.NumericOutOfRange, "result is out of range");
+        if (number.Sign < 0 || number > value.AllOnes)
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, "result is out of range");
+        }
+
+        return (value with { Number = (UInt128)number }).ToValue();
     }
 }

@@ -14,9 +14,15 @@ internal static class NetworkText
     public static string Usual(NetworkAddress value) => value.MaskLength == value.Width ? Host(value) : WithMask(value);
 
     /// <summary>Returns a network without the octets after its mask.</summary>
-    public static string Abbreviated(NetworkAddress value) => value.Width == NetworkAddress.V4
-        ? WithMask(Dotted(value.Number, Math.Max(1, (value.MaskLength + 7) / 8)), value)
-        : throw SqlException.Unsupported("abbrev of a cidr of IPv6");
+    public static string Abbreviated(NetworkAddress value)
+    {
+        if (value.Width != NetworkAddress.V4)
+        {
+            throw SqlException.Unsupported("abbrev of a cidr of IPv6");
+        }
+
+        return WithMask(Dotted(value.Number, Math.Max(1, (value.MaskLength + 7) / 8)), value);
+    }
 
     /// <summary>Returns only the address. In IPv6, the first of the longest runs of zeros is left out (RFC 5952).</summary>
     public static string Host(NetworkAddress value)

@@ -39,8 +39,12 @@ internal sealed class RecordBehavior : TypeBehavior
             }
         }
 
-        return a.Values.Length == b.Values.Length ? 0
-            : throw new SqlException(SqlStates.DatatypeMismatch, "cannot compare rows with different numbers of fields");
+        if (a.Values.Length != b.Values.Length)
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, "cannot compare rows with different numbers of fields");
+        }
+
+        return 0;
     }
 
     public override int Hash(SqlValue value) => RecordValue.Of(value).Members

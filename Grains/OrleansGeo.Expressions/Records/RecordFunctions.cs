@@ -32,13 +32,25 @@ internal static class RecordFunctions
     }
 
     // The parts of the text of a jsonb are the texts of its parts, so one reader serves both types.
-    private static JsonElement Read(Invocation call) => call.ResultType.Shape is null
-        ? throw SqlException.Unsupported("a function that returns record without a column definition list")
-        : VerbatimJsonFunctions.Read(SqlValue.Text(call.TypeOf(0).Format(call[0])));
+    private static JsonElement Read(Invocation call)
+    {
+        if (call.ResultType.Shape is null)
+        {
+            throw SqlException.Unsupported("a function that returns record without a column definition list");
+        }
 
-    private static IEnumerable<SqlValue> RecordsOf(Invocation call) => Read(call) is { ValueKind: JsonValueKind.Array } array
-        ? array.EnumerateArray().Select(element => RecordOf(element, call))
-        : throw new SqlException(SqlStates.InvalidParameterValue, "a set of records needs a JSON array of objects");
+        return VerbatimJsonFunctions.Read(SqlValue.Text(call.TypeOf(0).Format(call[0])));
+    }
+
+    private static IEnumerable<SqlValue> RecordsOf(Invocation call)
+    {
+        if (Read(call) is not { ValueKind: JsonValueKind.Array } array)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "a set of records needs a JSON array of objects");
+        }
+
+        return array.EnumerateArray().Select(element => RecordOf(element, call));
+    }
 
     private static SqlValue RecordOf(JsonElement node, Invocation call)
     {
@@ -89,7 +101,8 @@ internal static class RecordFunctions
             // A short text such as 1e100000 can be a large value.
             var value = ValueOf(element, type, context);
             work += value.WorkBytes;
-            return work <= ValueLimits.StepsMax / 4 ? value : throw ValueLimits.TooManySteps("reading an array");
+            ValueLimits.CheckArrayWork(work);
+            return value;
         })]);
     }
 }

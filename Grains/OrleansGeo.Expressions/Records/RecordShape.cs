@@ -16,8 +16,12 @@ internal sealed class RecordShape : IEquatable<RecordShape>
     {
         (Fields, Table) = (fields, table);
         _size = fields.Sum(static one => 1 + ((one.Type.Element ?? one.Type).Shape?._size ?? 0));
-        _hash = _size <= SizeMax ? fields.Aggregate(0, HashCode.Combine)
-            : throw new SqlException(SqlStates.TooManyColumns, $"a row with the rows in it can have at most {SizeMax} fields");
+        if (_size > SizeMax)
+        {
+            throw new SqlException(SqlStates.TooManyColumns, $"a row with the rows in it can have at most {SizeMax} fields");
+        }
+
+        _hash = fields.Aggregate(0, HashCode.Combine);
     }
 
     public ImmutableArray<RecordField> Fields { get; }

@@ -48,9 +48,15 @@ internal static class StoredJson
 
     /// <summary>Returns the elements of a JSON array.</summary>
     /// <exception cref="SqlException">It is not an array, or an element has another type.</exception>
-    public static Datum[] ElementsOf(string json, DatumType type) => JsonElement.Parse(json) is { ValueKind: JsonValueKind.Array } array
-        ? [.. array.EnumerateArray().Select(item => ElementOf(item, type))]
-        : throw Invalid("expected a JSON array");
+    public static Datum[] ElementsOf(string json, DatumType type)
+    {
+        if (JsonElement.Parse(json) is not { ValueKind: JsonValueKind.Array } array)
+        {
+            throw Invalid("expected a JSON array");
+        }
+
+        return [.. array.EnumerateArray().Select(item => ElementOf(item, type))];
+    }
 
     /// <summary>True if a JSON text has the escape of the character zero.</summary>
     public static bool HasZero(ReadOnlySpan<char> json)
@@ -68,8 +74,15 @@ internal static class StoredJson
         return false;
     }
 
-    private static Datum ElementOf(JsonElement item, DatumType type) =>
-        DatumJson.TryRead(type, item, ValueForm.Scaled, out var value, out var why) ? value : throw Invalid(why);
+    private static Datum ElementOf(JsonElement item, DatumType type)
+    {
+        if (!DatumJson.TryRead(type, item, ValueForm.Scaled, out var value, out var why))
+        {
+            throw Invalid(why);
+        }
+
+        return value;
+    }
 
     private static SqlException Invalid(string why) => new(SqlStates.InvalidTextRepresentation, $"the array is invalid: {why}");
 }

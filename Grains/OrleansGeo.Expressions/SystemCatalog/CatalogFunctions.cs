@@ -83,8 +83,14 @@ internal static class CatalogFunctions
         Add("col_description", [oid, SqlType.Integer], text,
             (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, call[1].AsInt64, "pg_class")));
         Add("has_database_privilege", [text, text], flag, (known, call) =>
-            call[1].AsText.Equals("connect", StringComparison.OrdinalIgnoreCase) ? SqlValue.Boolean(known.ListsDatabase(call[0].AsText))
-            : throw SqlException.Unsupported("a privilege other than CONNECT"));
+        {
+            if (!call[1].AsText.Equals("connect", StringComparison.OrdinalIgnoreCase))
+            {
+                throw SqlException.Unsupported("a privilege other than CONNECT");
+            }
+
+            return SqlValue.Boolean(known.ListsDatabase(call[0].AsText));
+        });
 
         // The system tables have the text of an expression where PostgreSQL has its tree.
         catalog.Add("pg_get_expr", [text, oid], text, call => call[0]);

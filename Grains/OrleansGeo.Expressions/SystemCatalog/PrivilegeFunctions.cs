@@ -51,30 +51,51 @@ internal static class PrivilegeFunctions
     {
         var (catalog, schema) = (CatalogFunctions.CatalogOf(call.Context), call.Count - 2);
         var privileges = PrivilegesOf(call, "usage", "create");
-        return call.TypeOf(schema) == SqlType.Oid && catalog.Schemas.All(one => one.Oid != call[schema].AsInt64) ? default
-            : call.TypeOf(schema).IsString && catalog.Schemas.All(one => one.Name != call[schema].AsText)
-                ? throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{ValueLimits.Excerpt(call[schema].AsText)}\" does not exist")
-            : SqlValue.Boolean(privileges.Contains("usage") || catalog.MayDefine);
+        if (call.TypeOf(schema) == SqlType.Oid && catalog.Schemas.All(one => one.Oid != call[schema].AsInt64))
+        {
+            return default;
+        }
+
+        if (call.TypeOf(schema).IsString && catalog.Schemas.All(one => one.Name != call[schema].AsText))
+        {
+            throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{ValueLimits.Excerpt(call[schema].AsText)}\" does not exist");
+        }
+
+        return SqlValue.Boolean(privileges.Contains("usage") || catalog.MayDefine);
     }
 
     private static SqlValue HasRole(Invocation call)
     {
         var role = call.Count - 2;
         PrivilegesOf(call, "usage", "member");
-        return IsCaller(call, role) ? SqlValue.True
-            : call.TypeOf(role) == SqlType.Oid || s_predefined.Contains(call[role].AsText)
-                ? SqlValue.Boolean(CatalogFunctions.CatalogOf(call.Context).IsAdministrator)
-            : throw OtherRole();
+        if (IsCaller(call, role))
+        {
+            return SqlValue.True;
+        }
+
+        if (call.TypeOf(role) != SqlType.Oid && !s_predefined.Contains(call[role].AsText))
+        {
+            throw OtherRole();
+        }
+
+        return SqlValue.Boolean(CatalogFunctions.CatalogOf(call.Context).IsAdministrator);
     }
 
     // The last argument lists them. Of three arguments, the first is the role that may have them.
     private static string[] PrivilegesOf(Invocation call, params string[] known)
     {
         var listed = call[call.Count - 1].AsText.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
-        return call.Count == 3 && !IsCaller(call, 0) ? throw OtherRole()
-            : Array.Find(listed, one => !known.Contains(one.Replace(GrantOption, ""))) is { } wrong
-                ? throw new SqlException(SqlStates.InvalidParameterValue, $"unrecognized privilege type: \"{ValueLimits.Excerpt(wrong)}\"")
-            : listed;
+        if (call.Count == 3 && !IsCaller(call, 0))
+        {
+            throw OtherRole();
+        }
+
+        if (Array.Find(listed, one => !known.Contains(one.Replace(GrantOption, ""))) is { } wrong)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, $"unrecognized privilege type: \"{ValueLimits.Excerpt(wrong)}\"");
+        }
+
+        return listed;
     }
 
     private static bool IsCaller(Invocation call, int index) =>

@@ -13,8 +13,12 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
         }
         catch (SqlException missing) when (missing.State == SqlStates.UndefinedObject)
         {
-            return CatalogFunctions.ToRegClass(CatalogFunctions.CatalogOf(context), written.QualifiedName).IsNull ? default
-                : throw SqlException.Unsupported("the row type of a table");
+            if (!CatalogFunctions.ToRegClass(CatalogFunctions.CatalogOf(context), written.QualifiedName).IsNull)
+            {
+                throw SqlException.Unsupported("the row type of a table");
+            }
+
+            return default;
         }
     }
 
@@ -59,16 +63,31 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
         }
 
         var type = TypeNames.Find(written.IsExact ? NameOfExact(written.Name) : written.Name, written.Modifiers.AsSpan());
-        return !written.IsArray ? TypeNames.Oid(type)
-            : type.IsVector ? throw SqlException.Unsupported($"an array of {written.Name}")
-            : type.Element is null && TypeNames.Oid(type.ToArray()) is > 0 and var oid ? oid
-            : throw Missing($"{written.Name}[]");
+        if (!written.IsArray)
+        {
+            return TypeNames.Oid(type);
+        }
+
+        if (type.IsVector)
+        {
+            throw SqlException.Unsupported($"an array of {written.Name}");
+        }
+
+        if (type.Element is null && TypeNames.Oid(type.ToArray()) is > 0 and var oid)
+        {
+            return oid;
+        }
+
+        throw Missing($"{written.Name}[]");
     }
 
     // An exact name is one of pg_type. So "char" is not the keyword, and "integer" does not exist.
-    private static string NameOfExact(string name) => TypeNames.FindByShortName(name) is { } type ? TypeNames.Display(type)
-        : name is ['_', ..] or "int2vector" or "oidvector" || TypeNames.IsUnsupported(name) ? name
-        : throw Missing(name);
+    private static string NameOfExact(string name) => TypeNames.FindByShortName(name) switch
+    {
+        { } type => TypeNames.Display(type),
+        null when name is ['_', ..] or "int2vector" or "oidvector" || TypeNames.IsUnsupported(name) => name,
+        null => throw Missing(name),
+    };
 
     private static SqlException Missing(string name) => new(SqlStates.UndefinedObject, $"type \"{name}\" does not exist");
 }

@@ -39,8 +39,15 @@ internal static class RelationFunctions
 
         // No table is partitioned, and only the built-in tablespaces exist.
         Add("pg_get_partkeydef", [SqlType.Oid], text, static (_, _) => SqlValue.Null);
-        Add("pg_tablespace_location", [SqlType.Oid], text, static (_, call) => s_tablespaces.Contains(call[0].AsInt64) ? SqlValue.Text("")
-            : throw new SqlException(SqlStates.UndefinedObject, $"tablespace with OID {call[0].AsInt64} does not exist"));
+        Add("pg_tablespace_location", [SqlType.Oid], text, static (_, call) =>
+        {
+            if (!s_tablespaces.Contains(call[0].AsInt64))
+            {
+                throw new SqlException(SqlStates.UndefinedObject, $"tablespace with OID {call[0].AsInt64} does not exist");
+            }
+
+            return SqlValue.Text("");
+        });
 
         void Add(string name, ImmutableArray<SqlType> parameters, SqlType result, Func<ISystemCatalog, Invocation, SqlValue> body) =>
             catalog.Add(
@@ -58,9 +65,15 @@ internal static class RelationFunctions
 
     private static SqlValue DescribeView(ISystemCatalog known, Invocation call) => SqlValue.Text(known.DescribeView(call[0].AsInt64));
 
-    private static SqlValue DescribeNamedView(ISystemCatalog known, Invocation call) => known.FindRelation(call[0].AsText) is { } oid
-        ? SqlValue.Text(known.DescribeView(oid))
-        : throw new SqlException(SqlStates.UndefinedTable, $"relation \"{ValueLimits.Excerpt(call[0].AsText)}\" does not exist");
+    private static SqlValue DescribeNamedView(ISystemCatalog known, Invocation call)
+    {
+        if (known.FindRelation(call[0].AsText) is not { } oid)
+        {
+            throw new SqlException(SqlStates.UndefinedTable, $"relation \"{ValueLimits.Excerpt(call[0].AsText)}\" does not exist");
+        }
+
+        return SqlValue.Text(known.DescribeView(oid));
+    }
 
     private static SqlValue DescribeRule(ISystemCatalog known, Invocation call)
     {

@@ -35,11 +35,22 @@ internal static class SessionFunctions
     public static bool ReadsPath(Expression node) => node is Call { Function.Name: "current_schema" or "current_schemas" };
 
     // A default can use the path, so a write without SQL has that of a new session. A plan for all sessions must not depend on it.
-    private static ImmutableArray<string> PathOf(EvaluationContext context) => context.Catalog?.Path.Listed
-        ?? (context.ParameterCasts is null ? SearchPath.Public.Listed : throw SqlException.Unsupported("the search path in this place"));
+    private static ImmutableArray<string> PathOf(EvaluationContext context) => context.Catalog?.Path.Listed switch
+    {
+        { } listed => listed,
+        null when context.ParameterCasts is null => SearchPath.Public.Listed,
+        null => throw SqlException.Unsupported("the search path in this place"),
+    };
 
-    private static SqlValue NumberOfEncoding(Invocation call) => call[0].AsText.ToUpperInvariant() is "UTF8" or "UTF-8" or "UNICODE"
-        ? SqlValue.Int64(BuiltInObjects.Utf8) : throw SqlException.Unsupported($"the encoding \"{call[0].AsText}\"");
+    private static SqlValue NumberOfEncoding(Invocation call)
+    {
+        if (call[0].AsText.ToUpperInvariant() is not ("UTF8" or "UTF-8" or "UNICODE"))
+        {
+            throw SqlException.Unsupported($"the encoding \"{call[0].AsText}\"");
+        }
+
+        return SqlValue.Int64(BuiltInObjects.Utf8);
+    }
 
     private static SqlValue Schemas(Invocation call)
     {
@@ -49,13 +60,25 @@ internal static class SessionFunctions
         return SqlValue.Array([.. path.Select(SqlValue.Text)]);
     }
 
-    private static SqlValue Snapshot(Invocation call) => call.Context.Session?.SettingOf(SystemTime) is [_, ..] at ? SqlValue.Text(at)
-        : throw SqlException.Unsupported($"{ExportSnapshot} outside of a READ ONLY transaction with REPEATABLE READ or SERIALIZABLE");
+    private static SqlValue Snapshot(Invocation call)
+    {
+        if (call.Context.Session?.SettingOf(SystemTime) is not [_, ..] at)
+        {
+            throw SqlException.Unsupported($"{ExportSnapshot} outside of a READ ONLY transaction with REPEATABLE READ or SERIALIZABLE");
+        }
 
-    private static SqlValue Setting(Invocation call) =>
-        call.Context.Session?.SettingOf(call[0].AsText) is var value
-        && (value is not null || (call.Count == 2 && call[1].IsTrue))
-            ? SqlValue.Text(value)
-            : throw new SqlException(
+        return SqlValue.Text(at);
+    }
+
+    private static SqlValue Setting(Invocation call)
+    {
+        var value = call.Context.Session?.SettingOf(call[0].AsText);
+        if (value is null && (call.Count != 2 || !call[1].IsTrue))
+        {
+            throw new SqlException(
                 SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{ValueLimits.Excerpt(call[0].AsText)}\"");
+        }
+
+        return SqlValue.Text(value);
+    }
 }

@@ -15,10 +15,20 @@ internal class OidBehavior(SqlType type) : TypeBehavior
 
     public override int Hash(SqlValue value) => (int)value.AsInt64;
 
-    public override SqlValue Parse(string text, EvaluationContext context) =>
-        !long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? throw InvalidText(type.Name, text)
-        : number is >= int.MinValue and <= uint.MaxValue ? SqlValue.Int64((uint)number)
-        : throw new SqlException(SqlStates.NumericOutOfRange, $"value \"{number}\" is out of range for type {type.Name}");
+    public override SqlValue Parse(string text, EvaluationContext context)
+    {
+        if (!long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number))
+        {
+            throw InvalidText(type.Name, text);
+        }
+
+        if (number is < int.MinValue or > uint.MaxValue)
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, $"value \"{number}\" is out of range for type {type.Name}");
+        }
+
+        return SqlValue.Int64((uint)number);
+    }
 
     public override string Format(SqlValue value, EvaluationContext context) => value.AsInt64.ToString(CultureInfo.InvariantCulture);
 
@@ -40,8 +50,15 @@ internal sealed class PlainOidBehavior() : OidBehavior(new(TypeKind.Oid))
 
     public override bool HasLimits(SqlType type) => true;
 
-    public override Datum Assign(Datum value, StoredType column, EvaluationContext context) =>
-        value.AsInt64() is >= 0 and <= uint.MaxValue ? value : throw new SqlException(SqlStates.NumericOutOfRange, "oid out of range");
+    public override Datum Assign(Datum value, StoredType column, EvaluationContext context)
+    {
+        if (value.AsInt64() is < 0 or > uint.MaxValue)
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, "oid out of range");
+        }
+
+        return value;
+    }
 }
 
 /// <summary>An oid whose text is the name of its object. The oid 0 is a hyphen, and one without an object stays a number.</summary>
@@ -108,23 +125,37 @@ internal sealed class RegNamespaceBehavior() : NamedOidBehavior(SqlType.RegNames
         reader.ReadInt64() is var oid && oid < 0 ? SqlValue.Object(reader.ReadUtf16(), ~oid) : SqlValue.Int64(oid);
 
     /// <summary>Returns the schema that a text names; null if there is none.</summary>
-    public static SqlValue TryFind(string text, EvaluationContext context) => SearchPath.TrySplit(text) is [var name]
-        ? SchemasOf(context, name).FirstOrDefault(one => one.Name == name) is { } found ? ValueOf(found) : SqlValue.Null
-        : throw new SqlException(SqlStates.InvalidName, "invalid name syntax");
+    public static SqlValue TryFind(string text, EvaluationContext context)
+    {
+        if (SearchPath.TrySplit(text) is not [var name])
+        {
+            throw new SqlException(SqlStates.InvalidName, "invalid name syntax");
+        }
 
-    protected override SqlValue Find(string text, EvaluationContext context) => TryFind(text, context) is { IsNull: false } found ? found
-        : throw (text.StartsWith("pg_", StringComparison.Ordinal)
-            ? SqlException.Unsupported($"the oid of the schema {ValueLimits.Excerpt(text)}")
-            : new SqlException(SqlStates.UndefinedSchema, $"schema \"{ValueLimits.Excerpt(text)}\" does not exist"));
+        return SchemasOf(context, name).FirstOrDefault(one => one.Name == name) is { } found ? ValueOf(found) : SqlValue.Null;
+    }
+
+    protected override SqlValue Find(string text, EvaluationContext context) => TryFind(text, context) switch
+    {
+        { IsNull: false } found => found,
+        _ when text.StartsWith("pg_", StringComparison.Ordinal) =>
+            throw SqlException.Unsupported($"the oid of the schema {ValueLimits.Excerpt(text)}"),
+        _ => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{ValueLimits.Excerpt(text)}\" does not exist"),
+    };
 
     protected override string? NameOf(SqlValue value) =>
         value.Reference as string ?? BuiltInObjects.Schemas.FirstOrDefault(one => one.Oid == value.AsInt64)?.Name;
 
     // A plan for all sessions must not assume that public exists.
-    private static IReadOnlyList<BuiltInObject> SchemasOf(EvaluationContext context, string? wanted = null) => context.Catalog?.Schemas
-        ?? (wanted == QualifiedNames.Public && context.ParameterCasts is not null
-            ? throw SqlException.Unsupported("the oid of public in this place")
-            : BuiltInObjects.Schemas);
+    private static IReadOnlyList<BuiltInObject> SchemasOf(EvaluationContext context, string? wanted = null)
+    {
+        if (context.Catalog is null && wanted == QualifiedNames.Public && context.ParameterCasts is not null)
+        {
+            throw SqlException.Unsupported("the oid of public in this place");
+        }
+
+        return context.Catalog?.Schemas ?? BuiltInObjects.Schemas;
+    }
 
     private static SqlValue ValueOf(BuiltInObject schema) =>
         BuiltInObjects.Schemas.Contains(schema) ? SqlValue.Int64(schema.Oid) : SqlValue.Object(Identifiers.Quote(schema.Name), schema.Oid);
@@ -180,8 +211,12 @@ internal sealed class LetterBehavior : StringBehavior
     {
         var isOctal = text is ['\\', >= '0' and <= '7', >= '0' and <= '7', >= '0' and <= '7'];
         var code = isOctal ? Convert.ToInt32(text[1..], fromBase: 8) : text.FirstOrDefault();
-        return code <= 0x7F ? SqlValue.Text(code == 0 ? "" : $"{(char)code}")
-            : throw SqlException.Unsupported("a \"char\" outside of ASCII");
+        if (code > 0x7F)
+        {
+            throw SqlException.Unsupported("a \"char\" outside of ASCII");
+        }
+
+        return SqlValue.Text(code == 0 ? "" : $"{(char)code}");
     }
 
     public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>

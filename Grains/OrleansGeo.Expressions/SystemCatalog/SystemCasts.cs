@@ -13,8 +13,15 @@ internal static class SystemCasts
             Conversion fromInteger = (value, context) => fromOid(SqlValue.Int64((uint)value.AsInt64), context);
             catalog.AddCast(SqlType.SmallInt, type, CastContext.Implicit, fromInteger);
             catalog.AddCast(SqlType.Integer, type, CastContext.Implicit, fromInteger);
-            catalog.AddCast(SqlType.BigInt, type, CastContext.Implicit, (value, context) => value.AsInt64 is >= 0 and <= uint.MaxValue
-                ? fromOid(value, context) : throw new SqlException(SqlStates.NumericOutOfRange, $"{type.Name} out of range"));
+            catalog.AddCast(SqlType.BigInt, type, CastContext.Implicit, (value, context) =>
+            {
+                if (value.AsInt64 is < 0 or > uint.MaxValue)
+                {
+                    throw new SqlException(SqlStates.NumericOutOfRange, $"{type.Name} out of range");
+                }
+
+                return fromOid(value, context);
+            });
             if (type != SqlType.Xid)
             {
                 catalog.AddCast(type, SqlType.Integer, CastContext.Assignment, (value, _) => SqlValue.Int64((int)value.AsInt64));

@@ -42,7 +42,13 @@ internal static class TypeLimits
             Traits);
     }
 
-    private static SqlValue FieldOf(SqlValue row, string name, SqlType type) =>
-        RecordValue.Of(row).Members.Where(one => one.Field.Name == name && one.Field.Type == type).ToList() is [var only] ? only.Value
-            : throw new SqlException(SqlStates.UndefinedFunction, "the function needs a row of pg_attribute and a row of pg_type");
+    private static SqlValue FieldOf(SqlValue row, string name, SqlType type)
+    {
+        if (RecordValue.Of(row).Members.Where(one => one.Field.Name == name && one.Field.Type == type).ToList() is not [var only])
+        {
+            throw new SqlException(SqlStates.UndefinedFunction, "the function needs a row of pg_attribute and a row of pg_type");
+        }
+
+        return only.Value;
+    }
 }

@@ -18,8 +18,12 @@ internal sealed partial record WrittenType(string? Schema, string Name, bool IsE
     /// <exception cref="SqlException">The text has another form.</exception>
     public static WrittenType Parse(string text)
     {
-        var groups = Form().Match(text) is { Success: true } match ? match.Groups
-            : throw SqlException.Unsupported($"\"{ValueLimits.Excerpt(text)}\" as the name of a type");
+        if (Form().Match(text) is not { Success: true } match)
+        {
+            throw SqlException.Unsupported($"\"{ValueLimits.Excerpt(text)}\" as the name of a type");
+        }
+
+        var groups = match.Groups;
         var (schema, first) = (groups["schema"], groups["word"].Captures[0].Value);
         return new(
             schema.Success ? NameOf(schema.Value) : null,

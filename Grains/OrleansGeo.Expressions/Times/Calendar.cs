@@ -59,18 +59,28 @@ internal static class Calendar
     }
 
     /// <summary>Returns the date of fields that a user gave.</summary>
-    public static long CheckedDate(long year, long month, long day) =>
-        year == 0 || month is < 1 or > 12 || day < 1 || day > DaysInMonth(year, (int)month)
-            ? throw new SqlException(SqlStates.DatetimeOverflow, $"date field value out of range: {year}-{month:00}-{day:00}")
-            : CheckedDate(Date(year, (int)month, (int)day));
+    public static long CheckedDate(long year, long month, long day)
+    {
+        if (year == 0 || month is < 1 or > 12 || day < 1 || day > DaysInMonth(year, (int)month))
+        {
+            throw new SqlException(SqlStates.DatetimeOverflow, $"date field value out of range: {year}-{month:00}-{day:00}");
+        }
+
+        return CheckedDate(Date(year, (int)month, (int)day));
+    }
 
     /// <summary>Returns the time of day of fields that a user gave. It may be 24:00:00, and have a leap second.</summary>
-    public static long CheckedTime(long hour, long minute, long microseconds) =>
-        hour is >= 0 and <= 24 && minute is >= 0 and < 60 && microseconds is >= 0 and <= Minute + Second
-        && (hour * Hour) + (minute * Minute) + microseconds is <= Day and var time
-            ? time
-            : throw new SqlException(SqlStates.DatetimeOverflow,
+    public static long CheckedTime(long hour, long minute, long microseconds)
+    {
+        var time = (hour * Hour) + (minute * Minute) + microseconds;
+        if (hour is < 0 or > 24 || minute is < 0 or >= 60 || microseconds is < 0 or > Minute + Second || time > Day)
+        {
+            throw new SqlException(SqlStates.DatetimeOverflow,
                 $"time field value out of range: {hour}:{minute:00}:{microseconds / Second:00}");
+        }
+
+        return time;
+    }
 
     public static (int Year, int Month, int Day) Split(long date)
     {
@@ -119,15 +129,28 @@ internal static class Calendar
         return ((Int128)(date + interval.Days) * Day) + TimeOf(timestamp) + interval.Microseconds;
     }
 
-    public static long CheckedTimestamp(Int128 microseconds) => microseconds >= FirstDate * Day && microseconds < (LastDate + 1) * Day
-        ? (long)microseconds
-        : throw Beyond("timestamp", microseconds / Day, PostgresTimestampYears);
+    public static long CheckedTimestamp(Int128 microseconds)
+    {
+        if (microseconds < FirstDate * Day || microseconds >= (LastDate + 1) * Day)
+        {
+            throw Beyond("timestamp", microseconds / Day, PostgresTimestampYears);
+        }
+
+        return (long)microseconds;
+    }
 
     public static SqlException OutOfRange(string type) =>
         new(SqlStates.DatetimeOverflow, $"{type} out of range: the year must be between 1 and {YearMax}");
 
-    private static long CheckedDate(long date) =>
-        date is >= FirstDate and <= LastDate ? date : throw Beyond("date", date, PostgresDateYears);
+    private static long CheckedDate(long date)
+    {
+        if (date is < FirstDate or > LastDate)
+        {
+            throw Beyond("date", date, PostgresDateYears);
+        }
+
+        return date;
+    }
 
     private static SqlException Beyond(string type, Int128 date, int postgresYears) =>
         date >= -JulianEpoch && date < Date(postgresYears, 1, 1)

@@ -55,7 +55,15 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     public bool HasAny(TimeParts parts) => (Parts & parts) != TimeParts.None;
 
     /// <summary>Notes parts, and fails if the text had one of them already.</summary>
-    public void Add(TimeParts parts) => Parts |= HasAny(parts) ? throw whole.Invalid() : parts;
+    public void Add(TimeParts parts)
+    {
+        if (HasAny(parts))
+        {
+            throw whole.Invalid();
+        }
+
+        Parts |= parts;
+    }
 
     public void SetDate(long date)
     {
@@ -94,19 +102,35 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
         for (; !field.IsAtEnd; field.Position += field.IsAtEnd ? 0 : 1)
         {
             field.TakeWhile(static c => !char.IsAsciiLetterOrDigit(c));
-            parts.Add(field.IsAtEnd ? throw whole.Invalid() : field.IsAtDigit ? field.TakeWhile(char.IsAsciiDigit) : field.Word());
+            if (field.IsAtEnd)
+            {
+                throw whole.Invalid();
+            }
+
+            parts.Add(field.IsAtDigit ? field.TakeWhile(char.IsAsciiDigit) : field.Word());
         }
 
         var hadMonthName = _hasMonthName;
         _hasMonthName = false;
         foreach (var word in parts.Where(static part => !char.IsAsciiDigit(part[0])))
         {
-            (_month, _hasMonthName) = (TimeWords.MonthOf(word) is > 0 and var month ? month : throw whole.Invalid(), true);
+            var month = TimeWords.MonthOf(word);
+            if (month <= 0)
+            {
+                throw whole.Invalid();
+            }
+
+            (_month, _hasMonthName) = (month, true);
             Add(TimeParts.Month);
         }
 
         parts.FindAll(static part => char.IsAsciiDigit(part[0])).ForEach(ReadNumber);
-        _hasMonthName = (Parts & ~(TimeParts.Zone | TimeParts.DayOfWeek)) == TimeParts.Date ? hadMonthName : throw whole.Invalid();
+        if ((Parts & ~(TimeParts.Zone | TimeParts.DayOfWeek)) != TimeParts.Date)
+        {
+            throw whole.Invalid();
+        }
+
+        _hasMonthName = hadMonthName;
     }
 
     /// <summary>Takes the name of a month. A number that was taken for the month is then the day.</summary>
@@ -121,7 +145,12 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     public void ReadNumber(string text)
     {
         var field = whole.Part(text);
-        var value = field.IsAtDigit ? Integer(field) : throw whole.Invalid();
+        if (!field.IsAtDigit)
+        {
+            throw whole.Invalid();
+        }
+
+        var value = Integer(field);
         if (Has(TimeParts.Date) || (!field.IsAtEnd && field.Position > 2))
         {
             ReadPacked(text, mayBeDate: false);
@@ -151,7 +180,12 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
                 Set(TimeParts.Day, value);
                 break;
             default:
-                Set(Has(TimeParts.Year | TimeParts.Day) ? throw whole.Invalid() : TimeParts.Month, value);
+                if (Has(TimeParts.Year | TimeParts.Day))
+                {
+                    throw whole.Invalid();
+                }
+
+                Set(TimeParts.Month, value);
                 break;
         }
     }
@@ -169,7 +203,12 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             return;
         }
 
-        value *= digits == 4 ? 100 : digits == 6 ? 1 : throw whole.Invalid();
+        value *= digits switch
+        {
+            4 => 100,
+            6 => 1,
+            _ => throw whole.Invalid(),
+        };
         SetTime(value / 10_000, value / 100 % 100, field.Seconds(value % 100));
         if (!field.IsAtEnd)
         {
@@ -196,19 +235,22 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             Add(field.IsAtEnd ? TimeParts.None : TimeParts.Fraction);
             Set(TimeParts.Second, field.Seconds(value));
         }
+        else if (field.IsAtEnd)
+        {
+            var part = label switch
+            {
+                "y" => TimeParts.Year,
+                "m" => Has(TimeParts.Month | TimeParts.Hour) ? TimeParts.Minute : TimeParts.Month,
+                "d" => TimeParts.Day,
+                "h" => TimeParts.Hour,
+                "mm" => TimeParts.Minute,
+                _ => throw whole.Invalid(),
+            };
+            Set(part, value);
+        }
         else
         {
-            Set(
-                label switch
-                {
-                    "y" => TimeParts.Year,
-                    "m" => Has(TimeParts.Month | TimeParts.Hour) ? TimeParts.Minute : TimeParts.Month,
-                    "d" => TimeParts.Day,
-                    "h" => TimeParts.Hour,
-                    "mm" => TimeParts.Minute,
-                    _ => throw whole.Invalid(),
-                },
-                field.IsAtEnd ? value : throw whole.Invalid());
+            throw whole.Invalid();
         }
     }
 
@@ -233,7 +275,12 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
 
         var isWrong = (Has(TimeParts.Month) && _month is < 1 or > 12) || (Has(TimeParts.Day) && _day is < 1 or > 31)
             || (Has(TimeParts.Date) && _day > Calendar.DaysInMonth(year, (int)_month));
-        return isWrong ? throw Overflow() : Has(TimeParts.Date) ? Calendar.Date(year, (int)_month, (int)_day) : null;
+        if (isWrong)
+        {
+            throw Overflow();
+        }
+
+        return Has(TimeParts.Date) ? Calendar.Date(year, (int)_month, (int)_day) : null;
     }
 
     /// <summary>Fails unless the time is that of a day. It may be 24:00:00, and have a leap second.</summary>
@@ -252,8 +299,16 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
         || (hour * Calendar.Hour) + (minute * Calendar.Minute) + microseconds > Calendar.Day;
 
     // A field without digits is zero.
-    private long Integer(TimeScanner field) =>
-        !field.IsAtDigit ? 0 : field.Number() is <= int.MaxValue and var value ? value : throw Overflow();
+    private long Integer(TimeScanner field)
+    {
+        var value = field.IsAtDigit ? field.Number() : 0;
+        if (value > int.MaxValue)
+        {
+            throw Overflow();
+        }
+
+        return value;
+    }
 
     private void SetTime(long hour, long minute, long microseconds)
     {

@@ -58,7 +58,12 @@ internal sealed partial class DateTimeParser
         var parser = new DateTimeParser(text, "time", context);
         parser._fields.CheckTime();
         var lacksDate = parser._date is null && (parser._zoneNeedsDate || (parser._zone is null && parser._fields.HasAny(TimeParts.Date)));
-        return parser._fields.Has(TimeParts.Time) && !lacksDate ? parser._fields.Time : throw parser._scanner.Invalid();
+        if (!parser._fields.Has(TimeParts.Time) || lacksDate)
+        {
+            throw parser._scanner.Invalid();
+        }
+
+        return parser._fields.Time;
     }
 
     /// <summary>Parses a timestamp without time zone. It ignores a zone, as PostgreSQL does.</summary>
@@ -106,9 +111,12 @@ internal sealed partial class DateTimeParser
             (hours, minutes) = Math.DivRem(hours, 100);
         }
 
-        return hours > OffsetHoursMax || minutes is < 0 or > 59 || seconds is < 0 or > 59
-            ? throw field.OutOfRange(SqlStates.InvalidTimeZoneOffset, "time zone displacement")
-            : field.IsAtEnd ? sign * ((hours * 3600) + (minutes * 60) + seconds) * Calendar.Second : null;
+        if (hours > OffsetHoursMax || minutes is < 0 or > 59 || seconds is < 0 or > 59)
+        {
+            throw field.OutOfRange(SqlStates.InvalidTimeZoneOffset, "time zone displacement");
+        }
+
+        return field.IsAtEnd ? sign * ((hours * 3600) + (minutes * 60) + seconds) * Calendar.Second : null;
 
         long Next() => field.IsAtDigit || (field.Peek() == '-' && char.IsAsciiDigit(field.Peek(1))) ? field.Sign() * field.Number() : 0;
     }
@@ -142,7 +150,12 @@ internal sealed partial class DateTimeParser
                 break;
             case TimeTokenKind.Word when text == TimeLabel:
                 var precedesTime = index + 1 < _tokens.Count && _tokens[index + 1].Kind is not (TimeTokenKind.Word or TimeTokenKind.Offset);
-                _label = precedesTime && (_isTimeOfDay || _fields.Has(TimeParts.Date)) ? text : throw _scanner.Invalid();
+                if (!precedesTime || (!_isTimeOfDay && !_fields.Has(TimeParts.Date)))
+                {
+                    throw _scanner.Invalid();
+                }
+
+                _label = text;
                 break;
             default:
                 ReadWord(text);
@@ -150,7 +163,15 @@ internal sealed partial class DateTimeParser
         }
     }
 
-    private void EndTimeLabel() => _label = _label is null or TimeLabel || _isTimeOfDay ? null : throw _scanner.Invalid();
+    private void EndTimeLabel()
+    {
+        if (_label is not (null or TimeLabel) && !_isTimeOfDay)
+        {
+            throw _scanner.Invalid();
+        }
+
+        _label = null;
+    }
 
     private void ReadCompound(string text, bool mayBeDate)
     {
@@ -161,8 +182,13 @@ internal sealed partial class DateTimeParser
         else if (char.IsAsciiDigit(text[0]) || (_label is not null && !_isTimeOfDay))
         {
             // A Julian day or a packed time, and an offset to the west.
-            var sign = text.IndexOf('-', StringComparison.Ordinal) is > 0 and var found ? found : throw _scanner.Invalid();
-            ReadOffset(_fields.Has(TimeParts.Time) ? throw _scanner.Invalid() : text[sign..]);
+            var sign = text.IndexOf('-', StringComparison.Ordinal);
+            if (sign <= 0 || _fields.Has(TimeParts.Time))
+            {
+                throw _scanner.Invalid();
+            }
+
+            ReadOffset(text[sign..]);
             if (_label is ['j', ..])
             {
                 _fields.ReadLabelled(_label, text[..sign]);
@@ -224,7 +250,12 @@ internal sealed partial class DateTimeParser
         }
         else if (TimeWords.IsDayOfWeek(word))
         {
-            _fields.Add(_isTimeOfDay ? throw _scanner.Invalid() : TimeParts.DayOfWeek);
+            if (_isTimeOfDay)
+            {
+                throw _scanner.Invalid();
+            }
+
+            _fields.Add(TimeParts.DayOfWeek);
         }
         else if (TimeWords.IsLabel(word))
         {
@@ -305,7 +336,12 @@ internal sealed partial class DateTimeParser
         _date = _fields.ToDate(_isBeforeChrist);
         if (_halfOfDay is not null)
         {
-            _fields.Hour = _fields.Hour > 12 ? throw _fields.Overflow() : (_fields.Hour % 12) + (_halfOfDay == "pm" ? 12 : 0);
+            if (_fields.Hour > 12)
+            {
+                throw _fields.Overflow();
+            }
+
+            _fields.Hour = (_fields.Hour % 12) + (_halfOfDay == "pm" ? 12 : 0);
         }
 
         if (_addsSummer && !_zoneTakesSummer && _special is null)

@@ -10,17 +10,27 @@ internal readonly record struct Interval(int Months, int Days, long Microseconds
 
     public static Interval Of(SqlValue value) => value.As<Interval>();
 
-    public static Interval Checked(Int128 months, Int128 days, Int128 microseconds) =>
-        months < int.MinValue || months > int.MaxValue || days < int.MinValue || days > int.MaxValue
-        || microseconds < long.MinValue || microseconds > long.MaxValue
-            ? throw OutOfRange()
-            : new((int)months, (int)days, (long)microseconds);
+    public static Interval Checked(Int128 months, Int128 days, Int128 microseconds)
+    {
+        if (months < int.MinValue || months > int.MaxValue || days < int.MinValue || days > int.MaxValue
+            || microseconds < long.MinValue || microseconds > long.MaxValue)
+        {
+            throw OutOfRange();
+        }
+
+        return new((int)months, (int)days, (long)microseconds);
+    }
 
     /// <summary>Returns the difference of two timestamps, in days and a time.</summary>
-    public static Interval Between(long later, long earlier) =>
-        Calendar.IsInfinite(later) || Calendar.IsInfinite(earlier)
-            ? throw new SqlException(SqlStates.DatetimeOverflow, "cannot subtract infinite timestamps")
-            : new(0, (int)((later - earlier) / Calendar.Day), (later - earlier) % Calendar.Day);
+    public static Interval Between(long later, long earlier)
+    {
+        if (Calendar.IsInfinite(later) || Calendar.IsInfinite(earlier))
+        {
+            throw new SqlException(SqlStates.DatetimeOverflow, "cannot subtract infinite timestamps");
+        }
+
+        return new(0, (int)((later - earlier) / Calendar.Day), (later - earlier) % Calendar.Day);
+    }
 
     /// <summary>Returns the difference of two timestamps, field by field. It borrows the days of the earlier timestamp's month.</summary>
     public static Interval Age(long later, long earlier, Zone zone)
@@ -56,9 +66,15 @@ internal readonly record struct Interval(int Months, int Days, long Microseconds
 
     public Interval Multiply(double factor) => Spread(Months * factor, Days * factor, Microseconds * factor);
 
-    public Interval Divide(double divisor) => divisor == 0
-        ? throw new SqlException(SqlStates.DivisionByZero, "division by zero")
-        : Spread(Months / divisor, Days / divisor, Microseconds / divisor);
+    public Interval Divide(double divisor)
+    {
+        if (divisor == 0)
+        {
+            throw new SqlException(SqlStates.DivisionByZero, "division by zero");
+        }
+
+        return Spread(Months / divisor, Days / divisor, Microseconds / divisor);
+    }
 
     /// <summary>Turns each 24 hours into a day, and gives days and time the same sign.</summary>
     public Interval JustifyHours()

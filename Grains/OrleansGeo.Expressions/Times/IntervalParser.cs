@@ -82,7 +82,12 @@ internal sealed class IntervalParser
         {
             Add(units[0], whole / 10_000, 0);
             Add(units[1], whole / 100 % 100, 0);
-            Add(units[2], whole % 100, fraction == 0 ? 0 : throw _scanner.Unsupported());
+            if (fraction != 0)
+            {
+                throw _scanner.Unsupported();
+            }
+
+            Add(units[2], whole % 100, 0);
         }
         else
         {
@@ -154,7 +159,12 @@ internal sealed class IntervalParser
             {
                 var months = _scanner.Number();
                 MarkSeen(TimeField.Month, TimeField.Month);
-                Add(TimeField.Month, months < 12 ? sign * ((first * 12) + months) : throw FieldOverflow(), 0);
+                if (months >= 12)
+                {
+                    throw FieldOverflow();
+                }
+
+                Add(TimeField.Month, sign * ((first * 12) + months), 0);
             }
 
             if (_scanner.Peek() is '.' or ':' or '-')
@@ -167,9 +177,12 @@ internal sealed class IntervalParser
 
         var (whole, fraction) = ReadAmount();
         _scanner.SkipSpaces();
-        var unit = _scanner.IsAtEnd ? TimeField.Second
-            : _scanner.IsAtLetter ? ReadUnit()
-            : IsAtTime() ? TimeField.Day : throw _scanner.Invalid();
+        if (!_scanner.IsAtEnd && !_scanner.IsAtLetter && !IsAtTime())
+        {
+            throw _scanner.Invalid();
+        }
+
+        var unit = _scanner.IsAtEnd ? TimeField.Second : _scanner.IsAtLetter ? ReadUnit() : TimeField.Day;
         MarkSeen(unit == TimeField.Second && fraction != 0 ? TimeField.Microsecond : unit, unit);
         Add(unit, sign * whole, sign * fraction);
     }
@@ -204,9 +217,12 @@ internal sealed class IntervalParser
         var word = _scanner.Word();
         var isJoined = _scanner.Peek() is '-' or '.'
             || (word is not ([_] or "mon" or "dec") && (_scanner.IsAtDigit || _scanner.Peek() == '+'));
-        return TimeFields.Find(word) is <= TimeField.Millennium and not TimeField.Quarter and var unit && !isJoined
-            ? unit
-            : throw _scanner.Invalid();
+        if (TimeFields.Find(word) is not { } unit || unit is > TimeField.Millennium or TimeField.Quarter || isJoined)
+        {
+            throw _scanner.Invalid();
+        }
+
+        return unit;
     }
 
     // A number without a unit counts days if a clock time or hours follow it.
@@ -225,7 +241,12 @@ internal sealed class IntervalParser
     private void MarkSeen(TimeField first, TimeField last)
     {
         var units = (2 << (int)last) - (1 << (int)first);
-        _seenUnits = (_seenUnits & units) == 0 ? _seenUnits | units : throw _scanner.Invalid();
+        if ((_seenUnits & units) != 0)
+        {
+            throw _scanner.Invalid();
+        }
+
+        _seenUnits |= units;
     }
 
     private void Add(TimeField unit, Int128 whole, double fraction)

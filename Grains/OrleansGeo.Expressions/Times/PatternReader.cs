@@ -123,7 +123,12 @@ internal sealed class PatternReader
             case "Y,YYY":
                 SkipSpaces();
                 var thousands = ReadDigits(int.MaxValue) ?? throw WrongValue();
-                _position += Next == ',' ? 1 : throw WrongValue();
+                if (Next != ',')
+                {
+                    throw WrongValue();
+                }
+
+                _position++;
                 Set(PatternField.Year, (thousands * 1000) + (ReadDigits(3) ?? throw WrongValue()));
                 _values.YearDigits = 4;
                 break;
@@ -177,14 +182,25 @@ internal sealed class PatternReader
     };
 
     // As in PostgreSQL, a repeated field is compared as it is written, before it is scaled.
-    private void Set(PatternField field, long value) => _values[field] = _values[field] == 0 || _values[field] == value
-        ? value
-        : throw Invalid($"conflicting values for \"{Part.Spelling}\" field in formatting string");
+    private void Set(PatternField field, long value)
+    {
+        if (_values[field] != 0 && _values[field] != value)
+        {
+            throw Invalid($"conflicting values for \"{Part.Spelling}\" field in formatting string");
+        }
+
+        _values[field] = value;
+    }
 
     private int ReadWord(string[] words)
     {
         var found = Array.FindIndex(words, word => _text.AsSpan(_position).StartsWith(word, StringComparison.OrdinalIgnoreCase));
-        _position += found >= 0 ? words[found].Length : throw WrongValue();
+        if (found < 0)
+        {
+            throw WrongValue();
+        }
+
+        _position += words[found].Length;
         return found;
     }
 
@@ -199,9 +215,12 @@ internal sealed class PatternReader
         }
 
         var value = ReadDigits(IsDelimited ? int.MaxValue : width);
-        return (value is null ? first == start || IsDelimited : !IsDelimited && _position - first < width)
-            ? throw WrongValue()
-            : (value ?? 0, _position - start);
+        if (value is null ? first == start || IsDelimited : !IsDelimited && _position - first < width)
+        {
+            throw WrongValue();
+        }
+
+        return (value ?? 0, _position - start);
     }
 
     // Returns null, and takes nothing, if no number comes next.
@@ -210,8 +229,11 @@ internal sealed class PatternReader
         var (start, sign, value) = (_position, Next == '-' ? -1 : 1, default(long?));
         for (_position += Next is '+' or '-' ? 1 : 0; char.IsAsciiDigit(Next) && _position - start < lengthMax; _position++)
         {
-            value = ((value ?? 0) * 10) + Next - '0' is <= int.MaxValue and var more ? more
-                : throw new SqlException(SqlStates.DatetimeOverflow, $"value for \"{Part.Spelling}\" in source string is out of range");
+            value = ((value ?? 0) * 10) + Next - '0';
+            if (value > int.MaxValue)
+            {
+                throw new SqlException(SqlStates.DatetimeOverflow, $"value for \"{Part.Spelling}\" in source string is out of range");
+            }
         }
 
         _position = value is null ? start : _position;

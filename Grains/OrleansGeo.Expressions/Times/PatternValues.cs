@@ -50,9 +50,12 @@ internal sealed class PatternValues(string text)
             ['Y', ..] or "D" or "DD" or "DDD" or "MM" or "MON" or "MONTH" or "RM" or "W" or "WW" => false,
             _ => null,
         };
-        _isIso = isIso is null || _isIso is null || _isIso == isIso
-            ? isIso ?? _isIso
-            : throw new SqlException(SqlStates.InvalidDatetimeFormat, "invalid combination of date conventions");
+        if (isIso is not null && _isIso is not null && _isIso != isIso)
+        {
+            throw new SqlException(SqlStates.InvalidDatetimeFormat, "invalid combination of date conventions");
+        }
+
+        _isIso = isIso ?? _isIso;
     }
 
     public long ToDate() => Calendar.AddDays(Resolve().Date, 0);
@@ -132,9 +135,12 @@ internal sealed class PatternValues(string text)
         date.Day = this[PatternField.WeekOfMonth] is not 0 and var ofMonth ? ((ofMonth - 1) * 7) + 1 : Or(PatternField.Day, date.Day);
         date.Month = Or(PatternField.Month, date.Month);
         date = dayOfYear != 0 && (date.Month <= 1 || date.Day <= 1) ? WithDayOfYear(date, dayOfYear) : date;
-        return date.Month is < 1 or > 12 || date.Day < 1 || date.Day > Calendar.DaysInMonth(date.Year, (int)date.Month)
-            ? throw Overflow()
-            : Calendar.Date(date.Year, (int)date.Month, (int)date.Day);
+        if (date.Month is < 1 or > 12 || date.Day < 1 || date.Day > Calendar.DaysInMonth(date.Year, (int)date.Month))
+        {
+            throw Overflow();
+        }
+
+        return Calendar.Date(date.Year, (int)date.Month, (int)date.Day);
     }
 
     private (long Year, long Month, long Day) WithDayOfYear((long Year, long Month, long Day) date, long dayOfYear)
@@ -157,7 +163,15 @@ internal sealed class PatternValues(string text)
         return (date.Year, date.Month <= 1 ? month : date.Month, date.Day <= 1 ? day : date.Day);
     }
 
-    private (long Year, long Month, long Day) Split(long date) => Math.Abs(date) <= int.MaxValue ? Calendar.Split(date) : throw Overflow();
+    private (long Year, long Month, long Day) Split(long date)
+    {
+        if (Math.Abs(date) > int.MaxValue)
+        {
+            throw Overflow();
+        }
+
+        return Calendar.Split(date);
+    }
 
     private SqlException Overflow() =>
         new(SqlStates.DatetimeOverflow, $"date/time field value out of range: \"{ValueLimits.Excerpt(text)}\"");

@@ -35,8 +35,12 @@ internal static class Series
 
     private static IEnumerable<SqlValue> Numerics(Numeric first, Numeric last, Numeric step)
     {
-        var direction = first.IsFinite && last.IsFinite && step.IsFinite ? Direction(step.Unscaled.Sign)
-            : throw new SqlException(SqlStates.InvalidParameterValue, "the bounds and the step of a series must be finite");
+        if (!first.IsFinite || !last.IsFinite || !step.IsFinite)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "the bounds and the step of a series must be finite");
+        }
+
+        var direction = Direction(step.Unscaled.Sign);
         var scale = Math.Max(first.Scale, step.Scale);
         var addend = step.Round(scale).Unscaled;
         for (var value = first; value.CompareTo(last) * direction <= 0; value = new(value.Round(scale).Unscaled + addend, scale))
@@ -54,6 +58,13 @@ internal static class Series
         }
     }
 
-    private static int Direction(int sign) =>
-        sign != 0 ? sign : throw new SqlException(SqlStates.InvalidParameterValue, "step size cannot equal zero");
+    private static int Direction(int sign)
+    {
+        if (sign == 0)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "step size cannot equal zero");
+        }
+
+        return sign;
+    }
 }

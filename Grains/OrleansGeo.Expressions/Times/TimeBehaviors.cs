@@ -61,26 +61,41 @@ internal sealed class TimeBehavior : CountingBehavior
 
     public override SqlValue Fit(SqlValue value, SqlType type, bool truncates) => SqlValue.Int64((long)Round(value.AsInt64, type));
 
-    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
-        reader.Read<long>() is >= 0 and <= Calendar.Day and var time ? SqlValue.Int64(time)
-            : throw new SqlException(SqlStates.DatetimeOverflow, "time out of range");
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context)
+    {
+        var time = reader.Read<long>();
+        if (time is < 0 or > Calendar.Day)
+        {
+            throw new SqlException(SqlStates.DatetimeOverflow, "time out of range");
+        }
+
+        return SqlValue.Int64(time);
+    }
 
     public override void WriteBinary(IBufferWriter<byte> output, SqlValue value) => output.WriteNumber(value.AsInt64);
 
     public override bool HasLimits(SqlType type) => true;
 
-    public override Datum Assign(Datum value, StoredType column, EvaluationContext context) =>
-        value.AsString().Contains("now", StringComparison.OrdinalIgnoreCase)
-            ? throw SqlException.Unsupported("the time \"now\" outside of a statement")
-            : base.Assign(value, column, context);
+    public override Datum Assign(Datum value, StoredType column, EvaluationContext context)
+    {
+        if (value.AsString().Contains("now", StringComparison.OrdinalIgnoreCase))
+        {
+            throw SqlException.Unsupported("the time \"now\" outside of a statement");
+        }
+
+        return base.Assign(value, column, context);
+    }
 
     public override Datum Respell(Datum value, StoredType column)
     {
         var text = value.AsString();
         var decimals = text.SkipWhile(static letter => letter != '.').Skip(1).TakeWhile(char.IsAsciiDigit);
-        return decimals.Skip(SqlType.SecondDigitsMax).All(static digit => digit == '0')
-            ? Assign(value, StoredType.Declared(SqlType.Time), new())
-            : throw new SqlException(SqlStates.InvalidParameterValue, $"a time has at most {SqlType.SecondDigitsMax} decimal places");
+        if (decimals.Skip(SqlType.SecondDigitsMax).Any(static digit => digit != '0'))
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, $"a time has at most {SqlType.SecondDigitsMax} decimal places");
+        }
+
+        return Assign(value, StoredType.Declared(SqlType.Time), new());
     }
 }
 

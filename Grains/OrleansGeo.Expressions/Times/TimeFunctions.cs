@@ -143,7 +143,12 @@ internal static class TimeFunctions
         long? offset;
         try
         {
-            offset = zone is [>= '0' and <= '9', ..] ? throw Invalid() : DateTimeParser.TryReadOffset(new(zone, "time zone"));
+            if (zone is [>= '0' and <= '9', ..])
+            {
+                throw Invalid();
+            }
+
+            offset = DateTimeParser.TryReadOffset(new(zone, "time zone"));
         }
         catch (SqlException)
         {
@@ -155,17 +160,29 @@ internal static class TimeFunctions
         SqlException Invalid() => new(SqlStates.InvalidParameterValue, $"invalid numeric time zone: \"{ValueLimits.Excerpt(zone)}\"");
     }
 
-    private static Zone ZoneOf(Invocation call, int index) =>
-        call.TypeOf(index).Kind != TypeKind.Interval ? Zone.Of(call[index].AsText, call.Context.TimeZones)
-        : Interval.Of(call[index]) is { Months: 0, Days: 0, Microseconds: var offset } ? Zone.Fixed(offset - (offset % Calendar.Second))
-        : throw new SqlException(SqlStates.InvalidParameterValue, "an interval that is a time zone must not include months or days");
+    private static Zone ZoneOf(Invocation call, int index)
+    {
+        if (call.TypeOf(index).Kind != TypeKind.Interval)
+        {
+            return Zone.Of(call[index].AsText, call.Context.TimeZones);
+        }
+
+        if (Interval.Of(call[index]) is not { Months: 0, Days: 0, Microseconds: var offset })
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "an interval that is a time zone must not include months or days");
+        }
+
+        return Zone.Fixed(offset - (offset % Calendar.Second));
+    }
 
     // The seconds are counted from 2000 before they are rounded, as in PostgreSQL.
-    private static long FromEpoch(double seconds) =>
-        double.IsInfinity(seconds) ? seconds > 0 ? Calendar.Infinity : Calendar.MinusInfinity
-        : Math.Abs(seconds) < 9e12
-            ? Calendar.CheckedTimestamp((long)Math.Round((seconds - (Calendar.Year2000 / 1e6)) * 1e6) + Calendar.Year2000)
-            : throw Calendar.OutOfRange("timestamp");
+    private static long FromEpoch(double seconds) => seconds switch
+    {
+        double.PositiveInfinity => Calendar.Infinity,
+        double.NegativeInfinity => Calendar.MinusInfinity,
+        > -9e12 and < 9e12 => Calendar.CheckedTimestamp((long)Math.Round((seconds - (Calendar.Year2000 / 1e6)) * 1e6) + Calendar.Year2000),
+        _ => throw Calendar.OutOfRange("timestamp"),
+    };
 
     private static long Bin(Interval stride, long timestamp, long origin)
     {
@@ -174,7 +191,12 @@ internal static class TimeFunctions
             return timestamp;
         }
 
-        var length = stride.Months == 0 ? stride.Length : throw SqlException.Unsupported("date_bin with an interval of months or years");
+        if (stride.Months != 0)
+        {
+            throw SqlException.Unsupported("date_bin with an interval of months or years");
+        }
+
+        var length = stride.Length;
         if (length <= 0 || length > long.MaxValue)
         {
             throw new SqlException(SqlStates.DatetimeOverflow, length <= 0 ? "stride must be greater than zero" : "interval out of range");

@@ -52,9 +52,15 @@ internal static class TimeOperators
         var date = SqlType.Date;
         AddBothOrders(catalog, "+", date, SqlType.Integer, date, (a, days) => SqlValue.Int64(Calendar.AddDays(a.AsInt64, days.AsInt64)));
         catalog.Add("-", date, SqlType.Integer, date, (a, days) => SqlValue.Int64(Calendar.AddDays(a.AsInt64, -days.AsInt64)));
-        catalog.Add("-", date, date, SqlType.Integer, (a, b) => Calendar.IsInfinite(a.AsInt64) || Calendar.IsInfinite(b.AsInt64)
-            ? throw new SqlException(SqlStates.DatetimeOverflow, "cannot subtract infinite dates")
-            : SqlValue.Int64(a.AsInt64 - b.AsInt64));
+        catalog.Add("-", date, date, SqlType.Integer, (a, b) =>
+        {
+            if (Calendar.IsInfinite(a.AsInt64) || Calendar.IsInfinite(b.AsInt64))
+            {
+                throw new SqlException(SqlStates.DatetimeOverflow, "cannot subtract infinite dates");
+            }
+
+            return SqlValue.Int64(a.AsInt64 - b.AsInt64);
+        });
         AddBothOrders(catalog, "+", date, SqlType.Time, SqlType.Timestamp,
             (a, time) => SqlValue.Int64(Calendar.Add(Calendar.MidnightOf(a.AsInt64), new(0, 0, time.AsInt64))));
         AddShifts(catalog, date, SqlType.Timestamp, (day, by) => Calendar.Add(Calendar.MidnightOf(day), by));

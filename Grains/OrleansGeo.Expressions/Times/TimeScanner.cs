@@ -72,7 +72,12 @@ internal sealed class TimeScanner
     /// <summary>Reads at least one digit. A number that no field can hold is cut to a size that the caller refuses.</summary>
     public Int128 WideNumber()
     {
-        var digits = IsAtDigit ? TakeWhile(char.IsAsciiDigit).TrimStart('0') : throw Invalid();
+        if (!IsAtDigit)
+        {
+            throw Invalid();
+        }
+
+        var digits = TakeWhile(char.IsAsciiDigit).TrimStart('0');
         return digits.Length == 0 ? 0 : Int128.Parse(digits.AsSpan(0, Math.Min(digits.Length, DigitsMax)), CultureInfo.InvariantCulture);
     }
 

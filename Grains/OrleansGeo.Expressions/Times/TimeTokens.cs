@@ -34,8 +34,12 @@ internal static class TimeTokens
                 return tokens;
             }
 
-            tokens.Add(tokens.Count == CountMax ? throw scanner.Invalid()
-                : scanner.IsAtDigit ? ReadFromDigits(scanner)
+            if (tokens.Count == CountMax)
+            {
+                throw scanner.Invalid();
+            }
+
+            tokens.Add(scanner.IsAtDigit ? ReadFromDigits(scanner)
                 : scanner.IsAtLetter ? ReadFromLetters(scanner)
                 : scanner.Take('.') ? new(TimeTokenKind.Number, "." + scanner.TakeWhile(char.IsAsciiDigit))
                 : ReadSigned(scanner));
@@ -84,10 +88,23 @@ internal static class TimeTokens
 
     private static TimeToken ReadSigned(TimeScanner scanner)
     {
-        var sign = scanner.Take('+') ? "+" : scanner.Take('-') ? "-" : throw scanner.Invalid();
+        if (scanner.Peek() is not ('+' or '-'))
+        {
+            throw scanner.Invalid();
+        }
+
+        var sign = scanner.Sign() > 0 ? "+" : "-";
         scanner.SkipSpaces();
-        return scanner.IsAtLetter ? new(TimeTokenKind.Word, sign + scanner.Word())
-            : !scanner.IsAtDigit ? throw scanner.Invalid()
-            : new(TimeTokenKind.Offset, sign + scanner.TakeWhile(static c => char.IsAsciiDigit(c) || c is ':' or '.' or '-'));
+        if (scanner.IsAtLetter)
+        {
+            return new(TimeTokenKind.Word, sign + scanner.Word());
+        }
+
+        if (!scanner.IsAtDigit)
+        {
+            throw scanner.Invalid();
+        }
+
+        return new(TimeTokenKind.Offset, sign + scanner.TakeWhile(static c => char.IsAsciiDigit(c) || c is ':' or '.' or '-'));
     }
 }

@@ -32,10 +32,12 @@ internal readonly record struct Zone
     public static Zone Of(string name, ITimeZones? zones) => ZoneAbbreviations.Find(name, zones) ?? Named(name, zones);
 
     /// <summary>Returns the zone that has a name of the tz database or a rule of POSIX.</summary>
-    public static Zone Named(string name, ITimeZones? zones) =>
-        FindRules(name, zones) is { } rules ? Of(rules)
-        : zones is null ? throw SqlException.Unsupported("a named time zone in this place")
-        : throw new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized");
+    public static Zone Named(string name, ITimeZones? zones) => FindRules(name, zones) switch
+    {
+        { } rules => Of(rules),
+        null when zones is null => throw SqlException.Unsupported("a named time zone in this place"),
+        null => throw new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized"),
+    };
 
     /// <summary>Does the same, but returns null for an unknown name.</summary>
     public static ZoneRules? FindRules(string name, ITimeZones? zones) =>
@@ -95,7 +97,18 @@ internal readonly record struct Zone
     private long? AbbreviatedOffsetAt(long instant) =>
         _abbreviation is null ? null : _rules!.OffsetOf(_abbreviation, Calendar.FloorDivide(instant, Calendar.Second)) * Calendar.Second;
 
-    private Int128 AddLocally(Int128 instant, Interval step) => step == default ? instant
-        : Int128.Abs(instant) > long.MaxValue / 2 ? throw Calendar.OutOfRange("timestamp")
-        : ToInstantWithoutBounds(Calendar.AddWithoutBounds((long)instant + OffsetAt((long)instant), step));
+    private Int128 AddLocally(Int128 instant, Interval step)
+    {
+        if (step == default)
+        {
+            return instant;
+        }
+
+        if (Int128.Abs(instant) > long.MaxValue / 2)
+        {
+            throw Calendar.OutOfRange("timestamp");
+        }
+
+        return ToInstantWithoutBounds(Calendar.AddWithoutBounds((long)instant + OffsetAt((long)instant), step));
+    }
 }

@@ -39,11 +39,21 @@ internal static class ZoneAbbreviations
             StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns null if the name is not an abbreviation.</summary>
-    public static Zone? Find(string name, ITimeZones? zones) =>
-        !s_all.TryGetValue(name, out var found) ? null
-        : int.TryParse(found.Meaning, CultureInfo.InvariantCulture, out var minutes) ? Zone.Fixed(minutes * Calendar.Minute)
-        : zones?.Find(found.Meaning) is { } rules ? Zone.Of(rules, name.ToUpperInvariant())
-        : throw SqlException.Unsupported($"the time zone {name} in this place");
+    public static Zone? Find(string name, ITimeZones? zones)
+    {
+        if (!s_all.TryGetValue(name, out var found))
+        {
+            return null;
+        }
+
+        if (int.TryParse(found.Meaning, CultureInfo.InvariantCulture, out var minutes))
+        {
+            return Zone.Fixed(minutes * Calendar.Minute);
+        }
+
+        var rules = zones?.Find(found.Meaning) ?? throw SqlException.Unsupported($"the time zone {name} in this place");
+        return Zone.Of(rules, name.ToUpperInvariant());
+    }
 
     /// <summary>Tells if the name is an abbreviation with one offset, which is not that of a summer time.</summary>
     public static bool IsStandardTime(string name) =>

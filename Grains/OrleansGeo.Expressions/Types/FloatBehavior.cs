@@ -20,9 +20,12 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
     public SqlValue Checked(double value, bool mayBeInfinite, bool mayBeZero)
     {
         value = _isReal ? (float)value : value;
-        return (double.IsInfinity(value) && !mayBeInfinite) || (value == 0 && !mayBeZero)
-            ? throw new SqlException(SqlStates.NumericOutOfRange, $"value out of range: {(value == 0 ? "underflow" : "overflow")}")
-            : SqlValue.Double(value);
+        if ((double.IsInfinity(value) && !mayBeInfinite) || (value == 0 && !mayBeZero))
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, $"value out of range: {(value == 0 ? "underflow" : "overflow")}");
+        }
+
+        return SqlValue.Double(value);
     }
 
     public override int Compare(SqlValue left, SqlValue right) => (-right.AsDouble).CompareTo(-left.AsDouble);
@@ -50,9 +53,12 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
 
         value = _isReal ? float.Parse(number, Styles, CultureInfo.InvariantCulture) : value;
         var digits = number.IndexOfAny('e', 'E') is >= 0 and var end ? number[..end] : number;
-        return double.IsInfinity(value) || (value == 0 && digits.ContainsAnyInRange('1', '9'))
-            ? throw new SqlException(SqlStates.NumericOutOfRange, $"\"{ValueLimits.Excerpt(text)}\" is out of range for type {type.Name}")
-            : SqlValue.Double(sign * value);
+        if (double.IsInfinity(value) || (value == 0 && digits.ContainsAnyInRange('1', '9')))
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, $"\"{ValueLimits.Excerpt(text)}\" is out of range for type {type.Name}");
+        }
+
+        return SqlValue.Double(sign * value);
     }
 
     public override string Format(SqlValue value, EvaluationContext context) => FloatText.Format(value.AsDouble, _isReal);

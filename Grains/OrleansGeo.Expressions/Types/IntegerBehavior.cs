@@ -18,7 +18,15 @@ internal sealed class IntegerBehavior(SqlType type) : TypeBehavior
     public static IntegerBehavior Of(SqlType type) => (IntegerBehavior)type.Behavior;
 
     /// <summary>Returns the value, or fails with 22003 if it is beyond the width of this type.</summary>
-    public SqlValue Checked(Int128 value) => value <= _max && value >= ~_max ? SqlValue.Int64((long)value) : throw OutOfRange();
+    public SqlValue Checked(Int128 value)
+    {
+        if (value > _max || value < ~_max)
+        {
+            throw OutOfRange();
+        }
+
+        return SqlValue.Int64((long)value);
+    }
 
     public SqlException OutOfRange() => new(SqlStates.NumericOutOfRange, $"{type.Name} out of range");
 
@@ -35,10 +43,18 @@ internal sealed class IntegerBehavior(SqlType type) : TypeBehavior
         var digits = NumericText.TakeDigits(ref rest);
         var fits = ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var magnitude)
             && magnitude <= (ulong)_max + 1;
-        return digits.IsEmpty || (fits && !rest.IsEmpty) ? throw InvalidText(type.Name, text)
-            : fits && (sign < 0 || magnitude <= (ulong)_max) ? SqlValue.Int64(sign * (long)magnitude)
-            : throw new SqlException(
+        if (digits.IsEmpty || (fits && !rest.IsEmpty))
+        {
+            throw InvalidText(type.Name, text);
+        }
+
+        if (!fits || (sign >= 0 && magnitude > (ulong)_max))
+        {
+            throw new SqlException(
                 SqlStates.NumericOutOfRange, $"value \"{ValueLimits.Excerpt(text)}\" is out of range for type {type.Name}");
+        }
+
+        return SqlValue.Int64(sign * (long)magnitude);
     }
 
     public override string Format(SqlValue value, EvaluationContext context) => value.AsInt64.ToString(CultureInfo.InvariantCulture);

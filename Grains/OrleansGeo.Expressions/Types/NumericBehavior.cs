@@ -51,10 +51,13 @@ internal class NumericBehavior : TypeBehavior
     {
         var (precision, scale) = (type.Precision!.Value, type.Scale ?? 0);
         var rounded = value.AsNumeric.Round(scale);
-        return rounded.IsNaN || (rounded.IsFinite
-            && BigInteger.Abs(rounded.Unscaled) < Numeric.PowerOfTen(precision - scale + rounded.Scale))
-            ? rounded.ToValue()
-            : throw new SqlException(SqlStates.NumericOutOfRange, $"numeric field overflow: the value does not fit {type}");
+        if (!rounded.IsNaN
+            && (!rounded.IsFinite || BigInteger.Abs(rounded.Unscaled) >= Numeric.PowerOfTen(precision - scale + rounded.Scale)))
+        {
+            throw new SqlException(SqlStates.NumericOutOfRange, $"numeric field overflow: the value does not fit {type}");
+        }
+
+        return rounded.ToValue();
     }
 
     public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) => BinaryNumeric.Read(ref reader, context);
@@ -72,9 +75,12 @@ internal class NumericBehavior : TypeBehavior
     public override SqlValue Decode(ref CodecReader reader)
     {
         var (kind, scale, digits) = ((NumericKind)reader.ReadInt32(), reader.ReadInt32(), new BigInteger(reader.ReadBytes()));
-        return Enum.IsDefined(kind) && scale >= 0
-            ? ValueCodec.Checked(new Numeric(digits, scale, kind).ToValue)
-            : throw new CodecException("a number has an unknown kind or a negative scale");
+        if (!Enum.IsDefined(kind) || scale < 0)
+        {
+            throw new CodecException("a number has an unknown kind or a negative scale");
+        }
+
+        return ValueCodec.Checked(new Numeric(digits, scale, kind).ToValue);
     }
 
     public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context)

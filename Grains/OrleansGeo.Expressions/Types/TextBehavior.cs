@@ -38,8 +38,15 @@ internal abstract class StringBehavior : TypeBehavior
     public override int Hash(SqlValue value) =>
         _order?.Hash(Significant(value)) ?? string.GetHashCode(Significant(value), StringComparison.Ordinal);
 
-    public override SqlValue Parse(string text, EvaluationContext context) => !text.Contains('\0') ? SqlValue.Text(text)
-        : throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\": 0x00");
+    public override SqlValue Parse(string text, EvaluationContext context)
+    {
+        if (text.Contains('\0'))
+        {
+            throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\": 0x00");
+        }
+
+        return SqlValue.Text(text);
+    }
 
     public override string Format(SqlValue value, EvaluationContext context) => value.AsText;
 
@@ -80,8 +87,12 @@ internal class TextBehavior(bool isPadded) : StringBehavior
         var end = CodePoints.Skip(text, length);
         if (end < text.Length)
         {
-            return truncates || !text.AsSpan(end).ContainsAnyExcept(' ') ? SqlValue.Text(text[..end])
-                : throw new SqlException(SqlStates.StringTooLong, $"value too long for type {type}");
+            if (!truncates && text.AsSpan(end).ContainsAnyExcept(' '))
+            {
+                throw new SqlException(SqlStates.StringTooLong, $"value too long for type {type}");
+            }
+
+            return SqlValue.Text(text[..end]);
         }
 
         return isPadded ? SqlValue.Text(text.PadRight(text.Length + length - CodePoints.Count(text))) : value;

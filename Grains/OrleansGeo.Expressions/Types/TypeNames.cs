@@ -101,8 +101,12 @@ internal static class TypeNames
     {
         if (name is "float" && modifiers is [var bits])
         {
-            return bits is < 1 or > 53 ? throw InvalidModifier("precision for type float must be between 1 and 53 bits")
-                : bits <= 24 ? SqlType.Real : SqlType.Double;
+            if (bits is < 1 or > 53)
+            {
+                throw InvalidModifier("precision for type float must be between 1 and 53 bits");
+            }
+
+            return bits <= 24 ? SqlType.Real : SqlType.Double;
         }
 
         var type = name switch
@@ -123,8 +127,8 @@ internal static class TypeNames
 
     private static SqlType Modify(SqlType type, ReadOnlySpan<int> modifiers) => type.Kind switch
     {
-        TypeKind.VarChar or TypeKind.Char => modifiers is [>= 1 and <= LengthMax and var length] ? type with { Length = length }
-            : throw InvalidModifier($"length for type {type.Name} must be between 1 and {LengthMax}"),
+        TypeKind.VarChar or TypeKind.Char when modifiers is [>= 1 and <= LengthMax and var length] => type with { Length = length },
+        TypeKind.VarChar or TypeKind.Char => throw InvalidModifier($"length for type {type.Name} must be between 1 and {LengthMax}"),
         TypeKind.Numeric => modifiers switch
         {
             [>= 1 and <= NumericPrecisionMax and var precision] => type with { Precision = precision, Scale = 0 },
@@ -132,9 +136,11 @@ internal static class TypeNames
                 type with { Precision = precision, Scale = scale },
             _ => throw InvalidModifier("numeric needs a precision between 1 and 1000, and a scale between -1000 and 1000"),
         },
-        TypeKind.Time or TypeKind.Timestamp or TypeKind.TimestampTz or TypeKind.Interval =>
-            modifiers is [>= 0 and var digits] ? type with { Precision = Math.Min(digits, SqlType.SecondDigitsMax) }
-                : throw InvalidModifier($"invalid precision for type {type.Name}"),
+        TypeKind.Time or TypeKind.Timestamp or TypeKind.TimestampTz or TypeKind.Interval => modifiers switch
+        {
+            [>= 0 and var digits] => type with { Precision = Math.Min(digits, SqlType.SecondDigitsMax) },
+            _ => throw InvalidModifier($"invalid precision for type {type.Name}"),
+        },
         _ => throw new SqlException(SqlStates.SyntaxError, $"type modifier is not allowed for type \"{type.ShortName}\""),
     };
 

@@ -36,7 +36,12 @@ internal sealed class UuidBehavior : TypeBehavior
             rest = rest[4..];
         }
 
-        return rest.IsEmpty ? SqlValue.Uuid(value) : throw InvalidText("uuid", text);
+        if (!rest.IsEmpty)
+        {
+            throw InvalidText("uuid", text);
+        }
+
+        return SqlValue.Uuid(value);
     }
 
     public override string Format(SqlValue value, EvaluationContext context)

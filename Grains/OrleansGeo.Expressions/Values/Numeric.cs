@@ -89,8 +89,12 @@ internal readonly record struct Numeric(BigInteger Unscaled, int Scale, NumericK
             return Small((long)Unscaled, Scale);
         }
 
-        return Scale > ScaleMax || (bits > IntegerDigitsMax && Exponent >= IntegerDigitsMax) ? throw Overflow()
-            : SqlValue.Object(new Large(this));
+        if (Scale > ScaleMax || (bits > IntegerDigitsMax && Exponent >= IntegerDigitsMax))
+        {
+            throw Overflow();
+        }
+
+        return SqlValue.Object(new Large(this));
     }
 
     /// <summary>Rounds half away from zero, or adds zeros. A negative scale rounds before the point, and the result has scale 0.</summary>

@@ -73,8 +73,17 @@ internal static class NumericArithmetic
     public static Numeric Remainder(Numeric left, Numeric right)
     {
         var scale = Math.Max(left.Scale, right.Scale);
-        return left.IsNaN || right.IsNaN ? Numeric.NaN : right.IsZero ? throw DivisionByZero() : !left.IsFinite ? Numeric.NaN
-            : !right.IsFinite ? left : new(left.Round(scale).Unscaled % right.Round(scale).Unscaled, scale);
+        if (left.IsNaN || right.IsNaN)
+        {
+            return Numeric.NaN;
+        }
+
+        if (right.IsZero)
+        {
+            throw DivisionByZero();
+        }
+
+        return !left.IsFinite ? Numeric.NaN : !right.IsFinite ? left : new(left.Round(scale).Unscaled % right.Round(scale).Unscaled, scale);
     }
 
     /// <summary>Returns the scale of an inexact result from an estimate of its power of ten, and the largest scale of its inputs.</summary>
@@ -89,10 +98,21 @@ internal static class NumericArithmetic
         return (position, (int)(shift >= 0 ? magnitude / Numeric.PowerOfTen(shift) : magnitude * Numeric.PowerOfTen(-shift)));
     }
 
-    private static Numeric? DivideSpecial(Numeric left, Numeric right) =>
-        left.IsNaN || right.IsNaN ? Numeric.NaN : right.IsZero ? throw DivisionByZero()
-        : !right.IsFinite ? left.IsFinite ? new Numeric(0, 0) : Numeric.NaN
-        : left.IsFinite ? null : Numeric.Infinite(left.Sign * right.Sign);
+    private static Numeric? DivideSpecial(Numeric left, Numeric right)
+    {
+        if (left.IsNaN || right.IsNaN)
+        {
+            return Numeric.NaN;
+        }
+
+        if (right.IsZero)
+        {
+            throw DivisionByZero();
+        }
+
+        return !right.IsFinite ? left.IsFinite ? new Numeric(0, 0) : Numeric.NaN
+            : left.IsFinite ? null : Numeric.Infinite(left.Sign * right.Sign);
+    }
 
     private static bool TryAlign(SqlValue left, SqlValue right, out Int128 a, out Int128 b, out int scale)
     {

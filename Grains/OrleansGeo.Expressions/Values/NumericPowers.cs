@@ -33,12 +33,12 @@ internal static class NumericPowers
 
     public static Numeric Sqrt(Numeric x)
     {
-        if (x.Sign < 0 || !x.IsFinite)
+        if (x.Sign < 0)
         {
-            return x.Sign < 0 ? throw NegativeRoot() : x;
+            throw NegativeRoot();
         }
 
-        return Sqrt(x, NumericArithmetic.InexactScale((2 * NumericArithmetic.LeadingGroup(x).Position) + 1, x.Scale));
+        return x.IsFinite ? Sqrt(x, NumericArithmetic.InexactScale((2 * NumericArithmetic.LeadingGroup(x).Position) + 1, x.Scale)) : x;
     }
 
     /// <summary>Returns the rounded root of a finite number that is not negative.</summary>
@@ -53,7 +53,12 @@ internal static class NumericPowers
 
         var estimate = x.ToDouble();
         var scale = NumericArithmetic.InexactScale((int)Math.Clamp(estimate * Log10OfE, -2000, 2000), x.Scale);
-        return estimate >= ExpArgumentMax ? throw Numeric.Overflow() : estimate <= -ExpArgumentMax ? new(0, scale) : Exp(x, scale);
+        if (estimate >= ExpArgumentMax)
+        {
+            throw Numeric.Overflow();
+        }
+
+        return estimate <= -ExpArgumentMax ? new(0, scale) : Exp(x, scale);
     }
 
     public static Numeric Ln(Numeric x)
@@ -79,7 +84,12 @@ internal static class NumericPowers
         var scale = NumericArithmetic.InexactScale(ofX - ofRadix, Math.Max(radix.Scale, x.Scale));
         var digits = scale + (2 * Math.Abs(ofRadix)) + SpareDigits;
         var divisor = Ln(radix, digits);
-        return divisor.IsZero ? throw NumericArithmetic.DivisionByZero() : NumericArithmetic.Divide(Ln(x, digits), divisor, scale);
+        if (divisor.IsZero)
+        {
+            throw NumericArithmetic.DivisionByZero();
+        }
+
+        return NumericArithmetic.Divide(Ln(x, digits), divisor, scale);
     }
 
     public static Numeric Power(Numeric x, Numeric y)
@@ -114,7 +124,12 @@ internal static class NumericPowers
         var exponent = y * (BigInteger.Log10(x.Unscaled) - x.Scale);
         if (exponent > Numeric.IntegerDigitsMax + 1 || exponent < -scale - 2)
         {
-            return exponent > 0 ? throw Numeric.Overflow() : new(0, scale);
+            if (exponent > 0)
+            {
+                throw Numeric.Overflow();
+            }
+
+            return new(0, scale);
         }
 
         x = x.WithoutTrailingZeros();
@@ -139,7 +154,12 @@ internal static class NumericPowers
         var estimate = NumericArithmetic.Multiply(Ln(x, digits), y).Round(digits).ToDouble();
         if (Math.Abs(estimate) >= ExpArgumentMax)
         {
-            return estimate > 0 ? throw Numeric.Overflow() : new(0, NumericArithmetic.InexactScaleMax);
+            if (estimate > 0)
+            {
+                throw Numeric.Overflow();
+            }
+
+            return new(0, NumericArithmetic.InexactScaleMax);
         }
 
         var exponent = estimate * Log10OfE;
@@ -207,8 +227,15 @@ internal static class NumericPowers
         return m < one ? -2 * sum : 2 * sum;
     }
 
-    private static int FractionBits(int digits) => digits <= SeriesDigitsMax ? (digits + (2 * SpareDigits)) * 10 / 3
-        : throw new SqlException(SqlStates.LimitExceeded, $"the power or logarithm needs more than {SeriesDigitsMax} digits");
+    private static int FractionBits(int digits)
+    {
+        if (digits > SeriesDigitsMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"the power or logarithm needs more than {SeriesDigitsMax} digits");
+        }
+
+        return (digits + (2 * SpareDigits)) * 10 / 3;
+    }
 
     /// <summary>Returns the whole part of the square root. The root of the upper half of the bits starts Newton's method.</summary>
     private static BigInteger Root(BigInteger number)

@@ -13,11 +13,34 @@ internal static class ValueLimits
 
     private const int ExcerptLengthMax = 200;
 
-    public static int CheckLength(long length) => length <= LengthMax ? (int)length
-        : throw new SqlException(SqlStates.LimitExceeded, $"the value would be longer than the limit of {LengthMax} characters or bytes");
+    public static int CheckLength(long length)
+    {
+        if (length > LengthMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"the value would be longer than the limit of {LengthMax} characters or bytes");
+        }
 
-    public static int CheckArrayLength(long length) => length <= ArrayLengthMax ? (int)length
-        : throw new SqlException(SqlStates.LimitExceeded, $"the array would have more than the limit of {ArrayLengthMax} elements");
+        return (int)length;
+    }
+
+    public static int CheckArrayLength(long length)
+    {
+        if (length > ArrayLengthMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"the array would have more than the limit of {ArrayLengthMax} elements");
+        }
+
+        return (int)length;
+    }
+
+    /// <summary>Fails if the elements of an array that were read so far have needed too much work.</summary>
+    public static void CheckArrayWork(long workBytes)
+    {
+        if (workBytes > StepsMax / 4)
+        {
+            throw TooManySteps("reading an array");
+        }
+    }
 
     public static SqlException TooManySteps(string operation) =>
         new(SqlStates.LimitExceeded, $"{operation} needs too many steps for values of this size");

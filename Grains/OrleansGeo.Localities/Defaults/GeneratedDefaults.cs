@@ -60,7 +60,12 @@ internal sealed class GeneratedDefaults(GatewayServices core)
             tables[name] = table.Info;
         }
 
-        return AreMissing(tables, writes) ? await CompleteAsync(scope, tables, writes, null) : (writes, null);
+        if (AreMissing(tables, writes))
+        {
+            return await CompleteAsync(scope, tables, writes, null);
+        }
+
+        return (writes, null);
     }
 
     /// <summary>Completes the writes of a transaction.</summary>
@@ -99,7 +104,12 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte>? requestId)
     {
         var defaults = RowLayout.Of(table).Defaults;
-        var missing = defaults.IsEmpty ? [] : await RunAsync(writes.Length, () => writes.Select(defaults.MissingIn).ToArray());
+        int[][] missing = [];
+        if (!defaults.IsEmpty)
+        {
+            missing = await RunAsync(writes.Length, () => writes.Select(defaults.MissingIn).ToArray());
+        }
+
         var counts = missing.SelectMany(static positions => positions).CountBy(static position => position).OrderBy(static one => one.Key);
         KeyValuePair<int, int>[] columns = [.. counts];
         if (columns.Length == 0)
@@ -108,10 +118,20 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         }
 
         var noteId = Array.Exists(columns, column => defaults.MustRepeat(column.Key)) ? requestId : null;
-        var name = noteId is { } named ? await RunAsync(writes.Length, () => DefaultsNote.NameOf(table, writes, named)) : null;
+        RequestName? name = null;
+        if (noteId is { } named)
+        {
+            name = await RunAsync(writes.Length, () => DefaultsNote.NameOf(table, writes, named));
+        }
+
         var (note, error) = await ChooseAsync(scope, table, columns, name);
         var id = noteId ?? core.RandomId();
-        return note is null ? (writes, error) : await RunAsync(writes.Length, () => Fill(table, writes, missing, note, id));
+        if (note is null)
+        {
+            return (writes, error);
+        }
+
+        return await RunAsync(writes.Length, () => Fill(table, writes, missing, note, id));
     }
 
     /// <summary>
@@ -201,8 +221,12 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         // The text of the default finds a sequence that this node does not know yet.
         var current = ObjectGraph.Of(core.View, table.Database).FindSequence(column.UsedSequence)?.Spec.Name ?? name;
         var (found, error) = await new CatalogReader(core).TableAsync(scope, new(table.Database, current));
-        return found is not null && found.Info.Id == column.UsedSequence ? await core.Sequences.NextAsync(scope, found.Info, 0, count)
-            : error is { Kind: not GeoErrorKind.NotFound } ? (null, error)
+        if (found is not null && found.Info.Id == column.UsedSequence)
+        {
+            return await core.Sequences.NextAsync(scope, found.Info, 0, count);
+        }
+
+        return error is { Kind: not GeoErrorKind.NotFound } ? (null, error)
             : (null, new RowViolation(SqlStates.UndefinedTable, column.Name, null) { Message = $"its sequence {name} does not exist" }
                 .ToError(table));
     }

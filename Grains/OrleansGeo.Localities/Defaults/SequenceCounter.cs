@@ -154,7 +154,12 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
             // A node hands out reserved values until the counter changes, also if it has not answered.
             var isReserved = stored.Holder.IsSome && !PlantedBug.Is(BugIgnoresReserved);
-            var next = isReserved ? await core.Reservations.TakeBackAsync(scope, Key, stored) : stored.Next;
+            var next = stored.Next;
+            if (isReserved)
+            {
+                next = await core.Reservations.TakeBackAsync(scope, Key, stored);
+            }
+
             var skipped = Math.Max(0, Math.Floor((past - next) / Sequence.Increment) + 1);
             if (skipped == 0 && !isReserved)
             {
@@ -189,9 +194,11 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     }
 
     /// <summary>Sets the next value. With <paramref name="onlyIfUnused"/>, a counter that exists stays as it is.</summary>
-    public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false, bool isUncalled = false) =>
-        await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, RowOf(next, isUncalled)) is var end
-        && end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { Reason: RefusalReason.Exists } ? null : ErrorOf(end);
+    public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false, bool isUncalled = false)
+    {
+        var end = await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, RowOf(next, isUncalled));
+        return end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { Reason: RefusalReason.Exists } ? null : ErrorOf(end);
+    }
 
     /// <summary>Returns the counter now, or at a timestamp.</summary>
     public async Task<(StoredCounter Stored, GeoError? Error)> ReadAsync(RequestState scope, HlcTimestamp? at)

@@ -67,9 +67,12 @@ internal sealed class Sequences(GatewayServices core)
         var hasSequence = table?.Spec.Columns.ElementAtOrDefault(position)?.Sequence is not null;
         var counter = hasSequence ? new SequenceCounter(core, table!, position) : null;
         var scope = core.Host.NewRequest(s_peerTimeout);
-        var (values, _) = counter is { Block: 1 } && counter.Key == key
-            ? await WaitAsync(SupplyOf(counter), new(scope, counter, count) { MustStayHere = true })
-            : default;
+        long[]? values = null;
+        if (counter is { Block: 1 } && counter.Key == key)
+        {
+            (values, _) = await WaitAsync(SupplyOf(counter), new(scope, counter, count) { MustStayHere = true });
+        }
+
         return new RangeOutcome.SequenceValues([.. values ?? []], scope.Cost.Path);
     }
 
@@ -204,13 +207,23 @@ internal sealed class Sequences(GatewayServices core)
     private async Task<GeoError?> RefillAsync(RequestState scope, Supply supply, SequenceCounter counter, int missing, bool mustStayHere)
     {
         var isReserved = counter.Block == 1;
-        if (isReserved ? !mustStayHere && await AskLeaseholderAsync(scope, supply, counter, missing) : missing == 0)
+        if ((!isReserved && missing == 0) || (isReserved && !mustStayHere && await AskLeaseholderAsync(scope, supply, counter, missing)))
         {
             return null;
         }
 
         var count = isReserved ? missing : Math.Max(missing, counter.Block);
-        var (next, error) = await (isReserved ? core.Reservations.TakeAsync(scope, counter, count) : counter.TakeAsync(scope, count));
+        decimal next;
+        GeoError? error;
+        if (isReserved)
+        {
+            (next, error) = await core.Reservations.TakeAsync(scope, counter, count);
+        }
+        else
+        {
+            (next, error) = await counter.TakeAsync(scope, count);
+        }
+
         foreach (var value in counter.ValuesFrom(next, error is null ? count : 0))
         {
             supply.Values.Enqueue(value);

@@ -145,7 +145,16 @@ internal sealed class TriggeredWriter(
             error = TriggerErrors.ChangedTwice(change.Table);
         }
 
-        var fault = error is null ? await writer.WriteAsync(scope, transaction, steps, caller) : new(error);
+        WriteFault? fault;
+        if (error is null)
+        {
+            fault = await writer.WriteAsync(scope, transaction, steps, caller);
+        }
+        else
+        {
+            fault = new(error);
+        }
+
         if (fault is not null)
         {
             return fault.Refusal is { } refusal ? new(RowWrites.Refusal(change.Table, refusal), cause)

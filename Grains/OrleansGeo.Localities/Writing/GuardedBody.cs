@@ -70,9 +70,17 @@ internal sealed class GuardedBody : ITransactionBody
         }
 
         var (found, readAt, error) = await _transactionReads.ReadAsync(scope, ReadOnlyKeys, HlcTimestamp.Later(at, _scannedAt), false);
-        return found is null ? new(readAt, [], null, error)
-            : Plan.FirstFailed(found) is { } failed ? new(readAt, [], failed, null)
-            : await WithSpansAsync(scope, new(readAt, found, null, null));
+        if (found is null)
+        {
+            return new(readAt, [], null, error);
+        }
+
+        if (Plan.FirstFailed(found) is { } failed)
+        {
+            return new(readAt, [], failed, null);
+        }
+
+        return await WithSpansAsync(scope, new(readAt, found, null, null));
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)

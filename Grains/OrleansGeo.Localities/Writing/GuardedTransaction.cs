@@ -41,9 +41,16 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
         Key[] guards = [.. State.Reads.Rows.Keys.Order()];
         var enforcer = new ForeignKeyEnforcer(core, transactionReads, rowReads);
         var caller = scope.Options.Region ?? core.Host.Self.Region;
-        var fault = await (Triggered is null
-            ? enforcer.EnforceAsync(scope, State, caller)
-            : enforcer.WriteWithTriggersAsync(scope, State, Triggered, caller));
+        ForeignKeyFault? fault;
+        if (Triggered is null)
+        {
+            fault = await enforcer.EnforceAsync(scope, State, caller);
+        }
+        else
+        {
+            fault = await enforcer.WriteWithTriggersAsync(scope, State, Triggered, caller);
+        }
+
         if (fault is null && !State.Writes.Deferred.Pending.IsEmpty)
         {
             // The cause of a deferred check may be a position in the statement of a trigger.

@@ -177,12 +177,11 @@ internal sealed partial class PlannedRequests(
 
         // A strict read whose rows others keep changing has to lock them, and reads them then.
         var isOnlyRead = request.IsRead && (isFirst || !request.IsStrict);
-        var hasExpiry = scope.Schema.Tables is { HasExpiry: true };
         if (isOnlyRead)
         {
             found = WithoutExpired(scope, request, found, at);
         }
-        else if (hasExpiry && await RemoveExpiredAsync(scope, found, at) is (true, var unremoved))
+        else if (scope.Schema.Tables is { HasExpiry: true } && await RemoveExpiredAsync(scope, found, at) is (true, var unremoved))
         {
             return unremoved is null ? null : new(null, null, unremoved);
         }
@@ -194,7 +193,11 @@ internal sealed partial class PlannedRequests(
             return new(null, null, error ?? RowReads.NoRow(request.Tables.First()));
         }
 
-        plan = plan?.Request == request ? plan : await PlanAsync(request, found, origin);
+        if (plan?.Request != request)
+        {
+            plan = await PlanAsync(request, found, origin);
+        }
+
         if (plan.Refusal is not null && request.HasUnreadUpsert(found, origin) && !PlantedBug.Is(BugRefusesUnreadRow))
         {
             return null;
@@ -203,8 +206,7 @@ internal sealed partial class PlannedRequests(
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
             var (now, unread) = await ReadTogetherAsync(scope, found, at);
-            plan = now is null ? null : await PlanAsync(request, now, origin);
-            if (plan?.Refusal is null)
+            if (now is null || (plan = await PlanAsync(request, now, origin)).Refusal is null)
             {
                 return unread is null ? null : new(null, null, unread);
             }
@@ -224,9 +226,7 @@ internal sealed partial class PlannedRequests(
 
         if (refusal is not null)
         {
-            return name is null || request.IsRead
-                ? new(null, null, request.ErrorOf(refusal))
-                : await RefuseAsync(scope, request, name, refusal, origin.Anchor!.Value);
+            return await RefuseAsync(scope, request, name, refusal, origin);
         }
 
         if (isOnlyRead)
@@ -274,9 +274,12 @@ internal sealed partial class PlannedRequests(
         }
 
         var at = made.Value.CommitTimestamp;
-        return forRanges is { Count: > 0 }
-            ? await ReplayAsync(scope, request, at, [.. plan.StoredKeys])
-            : await core.RunAsync(request.IsLarge, () => plan.AnswerAt(at));
+        if (forRanges is { Count: > 0 })
+        {
+            return await ReplayAsync(scope, request, at, [.. plan.StoredKeys]);
+        }
+
+        return await core.RunAsync(request.IsLarge, () => plan.AnswerAt(at));
     }
 
     private async ValueTask<(PlannedRequest Request, GeoError? Error)> AcceptMovesAsync(
@@ -330,7 +333,12 @@ internal sealed partial class PlannedRequests(
         for (; ; others = [])
         {
             // The index entries of a row may be known only once the row was read.
-            var plan = request.HasUniqueIndexes ? await PlanAsync(request, found, origin) : null;
+            RequestPlan? plan = null;
+            if (request.HasUniqueIndexes)
+            {
+                plan = await PlanAsync(request, found, origin);
+            }
+
             Key[] keys = [.. others.Union(plan?.EntriesToRead(isFirst) ?? [])];
             if (keys.Length == 0)
             {
@@ -353,14 +361,24 @@ internal sealed partial class PlannedRequests(
 
     // With an idempotency key, an earlier attempt may have been executed. So a refusal counts only once it is recorded beside the anchor,
     // where every attempt finds it.
-    private async Task<PlannedAnswer?> RefuseAsync(
-        RequestState scope, PlannedRequest request, RequestName name, RangeOutcome.Refused refusal, Key anchor)
+    private async ValueTask<PlannedAnswer?> RefuseAsync(
+        RequestState scope, PlannedRequest request, RequestName? name, RangeOutcome.Refused refusal, RequestOrigin origin)
     {
+        if (name is null || request.IsRead)
+        {
+            return new(null, null, request.ErrorOf(refusal));
+        }
+
+        var anchor = origin.Anchor!.Value;
         var others = request.AnchorsInAllRegions.Remove(anchor);
         if (!others.IsEmpty)
         {
             var (isRecorded, answer) = await FindOutcomeAsync(scope, request, name, [anchor]);
-            (isRecorded, answer) = isRecorded ? (true, answer) : await FindOutcomeAsync(scope, request, name, others);
+            if (!isRecorded)
+            {
+                (isRecorded, answer) = await FindOutcomeAsync(scope, request, name, others);
+            }
+
             if (isRecorded)
             {
                 return answer;
@@ -378,7 +396,12 @@ internal sealed partial class PlannedRequests(
         var ends = await scope.InParallelAsync(
             anchors, (part, anchor) => core.AskAsync(part, anchor, IdempotencyLookup.FindRecord(anchor, name)));
         var known = Array.FindIndex(ends, static end => end.Outcome is not RangeOutcome.Refused { IsRecorded: false });
-        return known < 0 ? (false, null) : (true, await AnswerFromOutcomeAsync(scope, request, ends[known]));
+        if (known < 0)
+        {
+            return (false, null);
+        }
+
+        return (true, await AnswerFromOutcomeAsync(scope, request, ends[known]));
     }
 
     /// <summary>

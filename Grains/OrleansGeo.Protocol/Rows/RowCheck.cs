@@ -115,8 +115,13 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
         return ValueCodec.Checked(() => CollatedTypes.Parse(declaration)) ?? throw new CodecException("a row check has no collation");
     }
 
-    private static SqlType TypeOf(Datum literal, SqlType type) =>
-        !type.HasModifiers && !literal.IsNull && type.Behavior.Storage == literal.Type
-            ? type
-            : throw new CodecException("a row check has a type that its value does not have");
+    private static SqlType TypeOf(Datum literal, SqlType type)
+    {
+        if (type.HasModifiers || literal.IsNull || type.Behavior.Storage != literal.Type)
+        {
+            throw new CodecException("a row check has a type that its value does not have");
+        }
+
+        return type;
+    }
 }

@@ -241,9 +241,12 @@ internal static class RowPatch
             default:
                 var number = DatumWidening.To(change.Value.Type, OrZero(before, change.Value.Type));
                 var summand = DatumWidening.To(number.Type, change.Value);
-                return number.Type == summand.Type
-                    ? TryAdd(number, summand, out after, change.AllowsLongSum) && SumBounds.Holds(after, change.SumMax)
-                    : throw new CodecException("a row patch adds to a column of another type");
+                if (number.Type != summand.Type)
+                {
+                    throw new CodecException("a row patch adds to a column of another type");
+                }
+
+                return TryAdd(number, summand, out after, change.AllowsLongSum) && SumBounds.Holds(after, change.SumMax);
         }
     }
 }

@@ -17,7 +17,12 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     public async Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(RequestState scope, DatabaseSpec spec)
     {
         // A node that has just joined may not know the others yet.
-        var late = spec.Regions.IsDefault || Regions().IsSupersetOf(spec.Regions) ? null : await core.RefreshSystemAsync(scope);
+        GeoError? late = null;
+        if (!spec.Regions.IsDefault && !Regions().IsSupersetOf(spec.Regions))
+        {
+            late = await core.RefreshSystemAsync(scope);
+        }
+
         var refusal = late ?? CatalogRules.Check(spec, Regions()) ?? PlacementRules.CheckWitness(null, spec)
             ?? (await _planner.PlaceNewAsync(scope, RangeNeeds.Of(spec, spec.PrimaryRegion, spec.Survive), "survive")).Error;
         if (refusal is { } invalid)
@@ -68,10 +73,13 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         var error = await KeysByRange.AskAsync(
             core, scope, prefixes, static _ => new RangeOperation.Get([], null),
             (_, first) => unread ??= first.Outcome is RangeOutcome.Found ? null : first.Error ?? CatalogReader.Unexpected(first.Outcome));
-        return (error ?? unread) is not { } late
-            ? scope.Ok(await ForeignKeyValidations.AwaitAsync(core, scope, table))
-            : scope.Fail<TableInfo>(
+        if ((error ?? unread) is { } late)
+        {
+            return scope.Fail<TableInfo>(
                 CatalogCommit.Unconfirmed($"the table was created, but some of its ranges have no leaseholder yet: {late.Detail}"));
+        }
+
+        return scope.Ok(await ForeignKeyValidations.AwaitAsync(core, scope, table));
     }
 
     // A range that lacks most of its voters gets a leaseholder when they return. Do not wait for it: its table exists already.
@@ -94,11 +102,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             var table = SystemRecords.DecodeTable(bytes, found[0].Version);
             var changed = table.Info;
             var inputs = new DefaultInputs(core.Host.WallTime, scope.Options.Region ?? core.Host.Self.Region, 0);
-            return (UnfinishedTables.Check(name) ?? RowlessObjects.CheckIsTable(changed.Spec)
+            var invalid = UnfinishedTables.Check(name) ?? RowlessObjects.CheckIsTable(changed.Spec)
                 ?? TableEdits.TryAddColumns(change, inputs, ref changed)
-                ?? await DefinitionErrors.CheckVersionAsync(core, scope, changed.Spec)) is { } invalid
-                ? (null, invalid)
-                : (new([IndexRequests.Write(table, changed)]), null);
+                ?? await DefinitionErrors.CheckVersionAsync(core, scope, changed.Spec);
+            return invalid is not null ? (null, invalid) : (new([IndexRequests.Write(table, changed)]), null);
         });
         if (end.Error is null)
         {
@@ -123,9 +130,22 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             }
 
             var table = SystemRecords.DecodeTable(bytes, found[0].Version).Info;
-            var refusal = !SequenceObjects.Is(table.Spec) ? RowlessObjects.CheckIsTable(table.Spec)
-                : await core.RefreshSystemAsync(scope) ?? TableEdits.CheckNoUsedSequence(core.View, table);
-            if ((refusal ??= purge ? await CheckPurgeAsync(scope, name, found[0].Version) : null) is not null)
+            GeoError? refusal;
+            if (SequenceObjects.Is(table.Spec))
+            {
+                refusal = await core.RefreshSystemAsync(scope) ?? TableEdits.CheckNoUsedSequence(core.View, table);
+            }
+            else
+            {
+                refusal = RowlessObjects.CheckIsTable(table.Spec);
+            }
+
+            if (purge)
+            {
+                refusal ??= await CheckPurgeAsync(scope, name, found[0].Version);
+            }
+
+            if (refusal is not null)
             {
                 return (null, refusal);
             }

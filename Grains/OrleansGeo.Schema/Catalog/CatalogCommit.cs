@@ -68,7 +68,12 @@ internal sealed class CatalogCommit(GatewayServices core)
         RunAsync(scope, request, async () =>
         {
             var (found, error) = await _reader.ReadAsync(scope, keys);
-            return found is null ? (null, error) : await decide(found.Values);
+            if (found is null)
+            {
+                return (null, error);
+            }
+
+            return await decide(found.Values);
         });
 
     /// <summary>Does the same for decisions that need nothing else.</summary>
@@ -102,13 +107,26 @@ internal sealed class CatalogCommit(GatewayServices core)
     {
         for (var decision = 0; !scope.IsOver; decision++)
         {
-            var (plan, error) = await (request.PassesDrafts ? decide() : DecideForClientAsync(scope, request, decide));
+            CatalogPlan? plan;
+            GeoError? error;
+            if (request.PassesDrafts)
+            {
+                (plan, error) = await decide();
+            }
+            else
+            {
+                (plan, error) = await DecideForClientAsync(scope, request, decide);
+            }
+
             if (plan is null)
             {
-                return request.IdempotencyKey is not null
-                    && error!.Kind is GeoErrorKind.AlreadyExists or GeoErrorKind.NotFound or GeoErrorKind.Unprocessable
-                    ? await ReplayAsync(scope, request, Contradiction(request), error)
-                    : new(null, default, error);
+                if (request.IdempotencyKey is not null
+                    && error!.Kind is GeoErrorKind.AlreadyExists or GeoErrorKind.NotFound or GeoErrorKind.Unprocessable)
+                {
+                    return await ReplayAsync(scope, request, Contradiction(request), error);
+                }
+
+                return new(null, default, error);
             }
 
             // The refusals of earlier attempts say nothing about this plan.
@@ -146,7 +164,8 @@ internal sealed class CatalogCommit(GatewayServices core)
             if (plan is { Writes: var writes } && (SequenceLinks.AreConcerned(writes) || ForeignKeyRecords.AreConcerned(core.View, writes)
                 || UseLinks.AreConcerned(core.View, writes)))
             {
-                (plan, error) = await core.RefreshSystemAsync(scope) is { } late ? (null, late) : WithDependents(writes);
+                var late = await core.RefreshSystemAsync(scope);
+                (plan, error) = late is null ? WithDependents(writes) : (null, late);
             }
 
             if (isForced && plan is not null && _drafts.Abandonment(request.Database) is { } abandon)
@@ -184,9 +203,16 @@ internal sealed class CatalogCommit(GatewayServices core)
     {
         for (var decision = 0; !scope.IsOver; decision++)
         {
-            var end = await (refused is { } write
-                ? WriteAsync(scope, request, decision, [write])
-                : core.AskAsync(scope, request.Anchor, IdempotencyLookup.FindRecord(request.Anchor, NameOf(request, decision))));
+            CallEnd end;
+            if (refused is { } write)
+            {
+                end = await WriteAsync(scope, request, decision, [write]);
+            }
+            else
+            {
+                end = await core.AskAsync(scope, request.Anchor, IdempotencyLookup.FindRecord(request.Anchor, NameOf(request, decision)));
+            }
+
             switch (end.Outcome)
             {
                 case RangeOutcome.Written written:
@@ -236,10 +262,16 @@ internal sealed class CatalogCommit(GatewayServices core)
     }
 
     /// <summary>Waits until every live node has applied an index of the system range. Returns null then, or the error.</summary>
-    public async Task<GeoError?> AwaitEverywhereAsync(RequestState scope, LogIndex index) =>
-        await CatalogAnnouncement.AwaitNodesAsync(core, scope, index)
-            ? await core.AwaitViewAsync(scope, index) is null ? null : NotEverywhere("this node has not applied it")
-            : NotEverywhere("not every live node has applied it");
+    public async Task<GeoError?> AwaitEverywhereAsync(RequestState scope, LogIndex index)
+    {
+        if (!await CatalogAnnouncement.AwaitNodesAsync(core, scope, index))
+        {
+            return NotEverywhere("not every live node has applied it");
+        }
+
+        var late = await core.AwaitViewAsync(scope, index);
+        return late is null ? null : NotEverywhere("this node has not applied it");
+    }
 
     /// <summary>The error for a change that was made, but may not be in effect everywhere yet.</summary>
     public static GeoError Unconfirmed(string detail) => new(GeoErrorKind.OutcomeUnknown, "outcome-unknown", detail, RetryAfterMs: 1000);

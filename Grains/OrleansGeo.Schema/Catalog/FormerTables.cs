@@ -32,9 +32,13 @@ internal sealed class FormerTables(GatewayServices core)
         {
             var (key, known) = (SystemKeys.Database(tables.Key), core.View.Databases.GetValueOrDefault(tables.Key));
             var isBehind = writes.Any(write => write.Key == key && write.Precondition.IfMatch is [var read] && read != known?.Version);
-            var error = isBehind ? await core.RefreshSystemAsync(scope) : null;
+            if (isBehind && await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return late;
+            }
+
             var (names, returning) = (tables.SelectMany(NamesOf).ToHashSet(), tables.Select(static table => table.Id).ToHashSet());
-            if ((error ??= await CloseAsync(scope, Find(tables.Key, names, returning))) is not null)
+            if (await CloseAsync(scope, Find(tables.Key, names, returning)) is { } error)
             {
                 return error;
             }

@@ -36,10 +36,13 @@ internal sealed class SchemaFences(GatewayServices core)
         }
 
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
-        return PlantedBug.Is(BugAnswersEarly) || await RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late
-            ? scope.Ok(table)
-            : scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
+        if (!PlantedBug.Is(BugAnswersEarly) && await RaiseAsync(scope, table) is { Kind: not GeoErrorKind.NotFound } late)
+        {
+            return scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
                 $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}"));
+        }
+
+        return scope.Ok(table);
     }
 
     /// <summary>Gives the ranges of some tables a short time to enforce their minimum versions. Background work does the rest.</summary>

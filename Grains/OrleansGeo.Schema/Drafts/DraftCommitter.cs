@@ -40,20 +40,39 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         var (result, hasChanges) = (draft.Result, draft.HasChanges || draft.Record.Receipt is not null);
         draft.UpdateTransaction();
         var preparing = !hasChanges ? ConfirmAsync(scope) : result.IsEmpty ? PrepareWithoutTablesAsync(scope) : PrepareAsync(scope, result);
-        if ((await preparing ?? (hasChanges ? await StoreSessionAsync(scope) : null)) is { } unprepared)
+        var error = await preparing;
+        if (hasChanges)
         {
-            return (default, unprepared);
+            error ??= await StoreSessionAsync(scope);
+        }
+
+        if (error is not null)
+        {
+            return (default, error);
         }
 
         // Rows that rely on a lock of a table must not commit after its loss either.
         var isAnnounced = (!result.IsEmpty || draft.SharedTables.Any()) && draft.Transaction.Writes.Count > 0;
-        var (at, error) = isAnnounced
-            ? await CommitWithRowsAsync(scope, commitRows, result)
-            : await commitRows(RequestName.None, anchor: null, NotBefore);
-        error ??= isAnnounced || !hasChanges ? null : await PublishAsync(scope, result);
+        HlcTimestamp at;
+        if (isAnnounced)
+        {
+            (at, error) = await CommitWithRowsAsync(scope, commitRows, result);
+        }
+        else
+        {
+            (at, error) = await commitRows(RequestName.None, anchor: null, NotBefore);
+            if (hasChanges)
+            {
+                error ??= await PublishAsync(scope, result);
+            }
+        }
 
         // The next statement of the client must find the tables free that were only locked.
-        await (!hasChanges && error is null ? services.Recovery.EndAsync(draft.Record.Id) : Task.CompletedTask);
+        if (!hasChanges && error is null)
+        {
+            await services.Recovery.EndAsync(draft.Record.Id);
+        }
+
         return (at, error);
     }
 
@@ -65,14 +84,27 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     }
 
     // Without a change, no write of the catalog would show that the locked tables were lost.
-    private async Task<GeoError?> ConfirmAsync(RequestState scope) =>
-        draft.IsStored ? await core.RefreshSystemAsync(scope) ?? draft.FindLoss() : null;
+    private async Task<GeoError?> ConfirmAsync(RequestState scope)
+    {
+        if (!draft.IsStored)
+        {
+            return null;
+        }
+
+        return await core.RefreshSystemAsync(scope) ?? draft.FindLoss();
+    }
 
     // The record must name the session before the commit checks its locks. A node that removes these locks then finds the draft.
-    private async Task<GeoError?> StoreSessionAsync(RequestState scope) =>
-        draft.Record.AdvisorySession == (core.View.Drafts.GetValueOrDefault(draft.Record.Id)?.AdvisorySession ?? 0)
-        || PlantedBug.Is(BugOmitsLateSession)
-            ? null : await _holds.StoreAsync(scope);
+    private async Task<GeoError?> StoreSessionAsync(RequestState scope)
+    {
+        if (draft.Record.AdvisorySession == (core.View.Drafts.GetValueOrDefault(draft.Record.Id)?.AdvisorySession ?? 0)
+            || PlantedBug.Is(BugOmitsLateSession))
+        {
+            return null;
+        }
+
+        return await _holds.StoreAsync(scope);
+    }
 
     // The draft changes no table. It needs its record, and with rows also a held table that records their outcome.
     private async Task<GeoError?> PrepareWithoutTablesAsync(RequestState scope)
@@ -83,11 +115,20 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
             .MinBy(static table => table.Spec.Locality is TableLocality.Global);
         if (anchor is not null)
         {
-            return view.Dropped.ContainsKey(anchor.Id) || view.TableOf(anchor.Id) is null ? OpenTransactionErrors.TableChanged
-                : await _holds.HoldAsync(scope, view, [anchor.Id]);
+            if (view.Dropped.ContainsKey(anchor.Id) || view.TableOf(anchor.Id) is null)
+            {
+                return OpenTransactionErrors.TableChanged;
+            }
+
+            return await _holds.HoldAsync(scope, view, [anchor.Id]);
         }
 
-        return draft.IsStored ? null : await _holds.StoreAsync(scope);
+        if (draft.IsStored)
+        {
+            return null;
+        }
+
+        return await _holds.StoreAsync(scope);
     }
 
     private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
@@ -161,8 +202,12 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     private async Task<GeoError?> FindConflictAsync(RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
     {
         var conflict = PublicationOf(view, result).FindConflict(draft.Database.Spec) ?? await CloseFormerAsync(scope, result);
-        return conflict ?? (view.AnnouncedDraftIn(draft.Record.Database) is null ? null
-            : await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database));
+        if (conflict is not null || view.AnnouncedDraftIn(draft.Record.Database) is null)
+        {
+            return conflict;
+        }
+
+        return await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database);
     }
 
     private Task<GeoError?> PublishAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result) =>

@@ -33,9 +33,12 @@ internal sealed class DraftCounters(GatewayServices core, DraftServices services
             return (null, error);
         }
 
+        if (counter.CheckBounds(last) is { } invalid)
+        {
+            return (DefinitionErrors.Of(SqlStates.InvalidParameterValue, DraftServices.ViolationCode, invalid.Detail, "sql"), null);
+        }
+
         // An attempt that arrives late must not set the counter back.
-        return counter.CheckBounds(last) is { } invalid
-            ? (DefinitionErrors.Of(SqlStates.InvalidParameterValue, DraftServices.ViolationCode, invalid.Detail, "sql"), null)
-            : (null, await counter.SetAsync(scope, counter.NextAfter(last, isCalled), onlyIfUnused: true, isUncalled: !isCalled));
+        return (null, await counter.SetAsync(scope, counter.NextAfter(last, isCalled), onlyIfUnused: true, isUncalled: !isCalled));
     }
 }

@@ -82,14 +82,23 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         long[] closing = [.. open.Where(id => !draft.IsNew(id))];
         long[] marked = [.. closing.Where(id => core.View.TableOf(id)?.Info.Hold is { IsClosed: false })];
         var (firstId, error) = await TakeIdsAsync(scope, created.Sum(static table => table.Partitions.Length));
-        error ??= open.Length == 0 ? null : await WriteAsync(scope, view => PlanExclusiveAsync(scope, view, closing, created, firstId));
         if (open.Length == 0 || error is not null)
         {
             return error;
         }
 
+        if (await WriteAsync(scope, view => PlanExclusiveAsync(scope, view, closing, created, firstId)) is { } unwritten)
+        {
+            return unwritten;
+        }
+
         Array.ForEach(created, table => draft.NoteHeld(table.Id, new(Before: null) { IsExclusive = true }));
-        error = draft.FindLoss() ?? (closing.Length == 0 ? null : await CloseAsync(scope, closing, marked));
+        error = draft.FindLoss();
+        if (closing.Length > 0)
+        {
+            error ??= await CloseAsync(scope, closing, marked);
+        }
+
         foreach (var id in error is null ? closing : [])
         {
             draft.NoteHeld(id, draft.HoldOf(id)! with { IsExclusive = true });
@@ -125,8 +134,13 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     {
         while (!scope.IsOver)
         {
-            var (view, loss) = (core.View, draft.FindLoss());
-            var (plan, error) = loss is null ? await decide(view) : (null, loss);
+            var view = core.View;
+            if (draft.FindLoss() is { } loss)
+            {
+                return loss;
+            }
+
+            var (plan, error) = await decide(view);
             if (plan is null)
             {
                 return error;
@@ -143,11 +157,14 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
                 return await EndWriteAsync(part, end);
             }
 
-            error = refused.Reason is RefusalReason.TooLarge or RefusalReason.EntryTooLarge ? DraftPublication.TooLarge
-                : await core.RefreshSystemAsync(scope);
-            if (error is not null)
+            if (refused.Reason is RefusalReason.TooLarge or RefusalReason.EntryTooLarge)
             {
-                return error;
+                return DraftPublication.TooLarge;
+            }
+
+            if (await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return late;
             }
         }
 

@@ -30,9 +30,14 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         }
 
         var alone = table with { Spec = table.Spec with { Indexes = [index] }, IndexStates = [table.IndexStates[position]] };
-        var error = draft.HasOnlyOwnRows(table.Id) ? null
-            : await holds.MakeExclusiveAsync(scope, [table.Id]) ?? await holds.ChangeAsync(scope, [table.Id], now => Noted(now, work.Index))
-            ?? await FillAsync(scope, draft.Usable(alone), 0, draft.Transaction.Writes);
+        GeoError? error = null;
+        if (!draft.HasOnlyOwnRows(table.Id))
+        {
+            error = await holds.MakeExclusiveAsync(scope, [table.Id])
+                ?? await holds.ChangeAsync(scope, [table.Id], now => Noted(now, work.Index))
+                ?? await FillAsync(scope, draft.Usable(alone), 0, draft.Transaction.Writes);
+        }
+
         return error ?? await AddOwnRowsAsync(scope, alone);
     }
 
@@ -120,7 +125,12 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         var (rows, transaction) = (PlantedBug.Is(BugSkipsOwnRows) ? [] : draft.RowsWrittenTo(table), draft.Transaction);
         var writer = new OpenWriter(core, services.Reads, services.Rows.Reads);
         scope.Schema.UseTablesOf(transaction);
-        var error = rows.Length == 0 ? null : await services.MoveTimestampAsync(scope, draft, draft.SettledAt);
+        GeoError? error = null;
+        if (rows.Length > 0)
+        {
+            error = await services.MoveTimestampAsync(scope, draft, draft.SettledAt);
+        }
+
         foreach (var some in rows.Chunk(RowsPerStep).TakeWhile(_ => error is null))
         {
             // A replica of this node answers at once. Without a pause, all rows would be one piece of work.

@@ -21,9 +21,13 @@ internal sealed class DraftReceipts(GatewayServices core, CatalogCommit commit)
 
         async Task<(CatalogPlan? Plan, GeoError? Error)> DecideAsync()
         {
-            var late = isFirst ? null : await core.RefreshSystemAsync(scope);
+            if (!isFirst && await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return (null, late);
+            }
+
             isFirst = false;
-            var (plan, error) = late is null ? await decide() : (null, late);
+            var (plan, error) = await decide();
             if (plan is null)
             {
                 return (null, error);

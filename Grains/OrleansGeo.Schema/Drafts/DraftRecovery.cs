@@ -59,9 +59,12 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
     {
         for (var round = 0; !scope.IsOver && core.View.Drafts.GetValueOrDefault(id) is { } draft; round++)
         {
-            var (isKnown, rowsAt) = committedAt is null && draft.IsAnnounced && !PlantedBug.Is(BugIgnoresRows)
-                ? await DecideAsync(scope.Fork(), draft)
-                : (true, committedAt);
+            var (isKnown, rowsAt) = (true, committedAt);
+            if (committedAt is null && draft.IsAnnounced && !PlantedBug.Is(BugIgnoresRows))
+            {
+                (isKnown, rowsAt) = await DecideAsync(scope.Fork(), draft);
+            }
+
             if (!isKnown || !await TryWriteAsync(scope, draft, rowsAt))
             {
                 await core.BackOffAsync(scope, round);

@@ -97,7 +97,12 @@ internal sealed class DraftServices
         RepeatAsync<Dictionary<Key, FoundValue>?>(scope, async step =>
         {
             Key[] sorted = [.. keys.Distinct().Order()];
-            var (found, failed) = sorted.Length == 0 ? ([], default) : await Rows.Reads.ReadPinnedAsync(step, sorted, Tests.Pin(at));
+            if (sorted.Length == 0)
+            {
+                return ([], null);
+            }
+
+            var (found, failed) = await Rows.Reads.ReadPinnedAsync(step, sorted, Tests.Pin(at));
             return (found, found is null ? failed.Error ?? CatalogReader.Unexpected(failed.Outcome) : null);
         });
 

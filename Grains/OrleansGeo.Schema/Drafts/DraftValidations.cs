@@ -42,8 +42,13 @@ internal sealed class DraftValidations(
             }
         }
 
+        if (isNew)
+        {
+            return null;
+        }
+
         // No row changes, so each page can have a timestamp of its own. A long test then needs no old versions.
-        return isNew ? null : await TestStoredAsync(part, work, () => core.Host.Clock);
+        return await TestStoredAsync(part, work, () => core.Host.Clock);
     }
 
     /// <summary>
@@ -60,9 +65,12 @@ internal sealed class DraftValidations(
         }
 
         var part = ScopeOf(scope, work);
-        return await services.Tests.LatestAsync(part, work.Tables) is { } at
-            ? await TestStoredAsync(part, work, () => at)
-            : DraftServices.Unfinished(part, Unread);
+        if (await services.Tests.LatestAsync(part, work.Tables) is not { } at)
+        {
+            return DraftServices.Unfinished(part, Unread);
+        }
+
+        return await TestStoredAsync(part, work, () => at);
     }
 
     private RequestState ScopeOf(RequestState scope, RowWork.TestRows work)
@@ -116,9 +124,18 @@ internal sealed class DraftValidations(
             return fault is null ? DraftServices.Unfinished(scope, Unread) : DraftServices.Violation(fault.SqlState, fault.Description);
         }
 
-        var outdated = !work.Constraint.RewritesValues ? []
-            : await core.Host.ScanBesideAsync(() => RowTests.FindOutdated(layout, work.Constraint, rows));
-        return outdated.Count == 0 ? null : await RewriteAsync(scope.Fork(), draft.Usable(work.Table), outdated);
+        if (!work.Constraint.RewritesValues)
+        {
+            return null;
+        }
+
+        var outdated = await core.Host.ScanBesideAsync(() => RowTests.FindOutdated(layout, work.Constraint, rows));
+        if (outdated.Count == 0)
+        {
+            return null;
+        }
+
+        return await RewriteAsync(scope.Fork(), draft.Usable(work.Table), outdated);
     }
 
     // The transaction writes the values again, which gives them the form of their present type.

@@ -53,9 +53,9 @@ internal static class AggregateBinder
         var collects = CollectedArguments.Function;
         var call = syntax.Name == collects.Name ? new(collects, arguments, collects.Result)
             : scope.Resolver.Aggregate(syntax.Name, arguments);
-        return arguments.IsEmpty && !syntax.HasStar
-            ? throw new SqlException(SqlStates.WrongObjectType, $"{syntax.Name}(*) must be used to call a parameterless aggregate function")
-            : call with { Arguments = [.. call.Arguments.Select(scope.Resolver.Known)] };
+        if (arguments.IsEmpty && !syntax.HasStar)
+            throw new SqlException(SqlStates.WrongObjectType, $"{syntax.Name}(*) must be used to call a parameterless aggregate function");
+        return call with { Arguments = [.. call.Arguments.Select(scope.Resolver.Known)] };
     }
 
     public static Expression? BindFilter(CallSyntax syntax, Scope scope) =>

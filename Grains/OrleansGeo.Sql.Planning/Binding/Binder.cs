@@ -37,8 +37,9 @@ internal static class Binder
         // FROM is bound before the expressions that use its rows. A marker for every item would hide scans from the optimiser.
         if (binding.MissingMarkers is { } missing)
         {
-            return markedItems is null ? Bind(statement, catalog, parameterTypes, context, missing)
-                : throw SqlException.Unsupported("this use of a whole row after an outer join", statement.Offset);
+            if (markedItems is not null)
+                throw SqlException.Unsupported("this use of a whole row after an outer join", statement.Offset);
+            return Bind(statement, catalog, parameterTypes, context, missing);
         }
 
         SequenceBinder.CheckOrder(binding, statement.Offset);

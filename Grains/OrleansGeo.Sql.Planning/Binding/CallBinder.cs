@@ -38,9 +38,12 @@ internal static class CallBinder
         var isWindowFunction = WindowBinder.IsWindowFunction(call.Name);
         if (isAggregate || isWindowFunction)
         {
-            var result = call.Over is { } over ? WindowBinder.Bind(call, over, arguments, scope)
-                : !isWindowFunction ? AggregateBinder.Bind(call, arguments, scope)
-                : throw new SqlException(SqlStates.WrongObjectType, $"window function {call.Name} requires an OVER clause");
+            var result = call.Over switch
+            {
+                { } over => WindowBinder.Bind(call, over, arguments, scope),
+                null when !isWindowFunction => AggregateBinder.Bind(call, arguments, scope),
+                null => throw new SqlException(SqlStates.WrongObjectType, $"window function {call.Name} requires an OVER clause"),
+            };
             return CollationRules.Inherit(result, DerivedCollation.Of(arguments));
         }
         if (Resolver.IsTableFunction(call.Name))
@@ -109,10 +112,12 @@ internal static class CallBinder
     }
 
     /// <summary>Returns the expression, unless it has a table function. That would run even if the construct skips it.</summary>
-    public static Expression RefuseSetFunction(Expression value, string construct, Scope scope) =>
-        scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column
-            ? throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column))
-            : value;
+    public static Expression RefuseSetFunction(Expression value, string construct, Scope scope)
+    {
+        if (scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column)
+            throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column));
+        return value;
+    }
 
     private static Expression BindBuiltIn(CallSyntax call, ImmutableArray<Expression> arguments, Scope scope)
     {

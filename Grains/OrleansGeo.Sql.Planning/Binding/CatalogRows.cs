@@ -40,10 +40,12 @@ internal static class CatalogRows
         return new(plan, [FromBinder.Expose(call.Name, plan.Columns, syntax.Alias, scope, syntax.Offset)], IsLateral: true);
     }
 
-    private static SqlValue[] OptionOf(SqlValue option) =>
-        option.IsNull ? throw new SqlException(SqlStates.NullNotAllowed, "null array element not allowed in this context")
-        : option.AsText.Split('=', 2) is [var name, var value] ? [SqlValue.Text(name), SqlValue.Text(value)]
-        : [option, SqlValue.Null];
+    private static SqlValue[] OptionOf(SqlValue option)
+    {
+        if (option.IsNull)
+            throw new SqlException(SqlStates.NullNotAllowed, "null array element not allowed in this context");
+        return option.AsText.Split('=', 2) is [var name, var value] ? [SqlValue.Text(name), SqlValue.Text(value)] : [option, SqlValue.Null];
+    }
 
     private static IEnumerable<SqlValue[]> ListKeywords()
     {

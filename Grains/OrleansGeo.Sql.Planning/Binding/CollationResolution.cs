@@ -9,15 +9,20 @@ internal static class CollationResolution
     /// <summary>Returns null for the default collation.</summary>
     /// <param name="catalog">Null for an expression in the definition of a table, which can name only predefined collations.</param>
     /// <exception cref="SqlException">There is no such collation.</exception>
-    public static Collation? Find(TableSyntax name, ICollationCatalog? catalog) => TryFind(name, catalog, out var found) ? found
-        : throw Missing(name, catalog);
+    public static Collation? Find(TableSyntax name, ICollationCatalog? catalog)
+    {
+        if (!TryFind(name, catalog, out var found))
+            throw Missing(name, catalog);
+        return found;
+    }
 
     public static bool TryFind(TableSyntax name, ICollationCatalog? catalog, out Collation? collation)
     {
         if (name.Schema is null or { Text: BuiltInObjects.CatalogSchema } && PredefinedCollations.TryFind(name.Name.Text, out collation))
         {
-            return collation is not null || name.Name.Text == "default" || catalog is not { HasAsciiCase: true } ? true
-                : throw SqlException.Unsupported($"the collation \"{name.Name.Text}\" in a database with LC_CTYPE \"C\"", name.Offset);
+            if (collation is null && name.Name.Text != "default" && catalog is { HasAsciiCase: true })
+                throw SqlException.Unsupported($"the collation \"{name.Name.Text}\" in a database with LC_CTYPE \"C\"", name.Offset);
+            return true;
         }
         collation = catalog?.Path.For(name.Schema?.Text).Select(schema => catalog.FindCollation(schema, name.Name.Text))
             .FirstOrDefault(found => found is not null);
@@ -39,8 +44,9 @@ internal static class CollationResolution
             return null;
         if (name.Schema is not { Text: not BuiltInObjects.CatalogSchema } schema || !tokens.At("("))
         {
-            return TryFind(name, catalog: null, out var predefined) ? predefined : throw SqlException.Unsupported(
-                $"the collation \"{name.Name.Text}\" without its schema and its options", name.Offset);
+            if (!TryFind(name, catalog: null, out var predefined))
+                throw SqlException.Unsupported($"the collation \"{name.Name.Text}\" without its schema and its options", name.Offset);
+            return predefined;
         }
 
         var options = CollationParser.ParseOptions(tokens);

@@ -109,9 +109,9 @@ internal sealed class CommonTable
         Define();
         if (_syntax.Query is WriteSyntax { Returning.IsEmpty: true })
             throw new SqlException(SqlStates.FeatureNotSupported, $"WITH query \"{Name}\" does not have a RETURNING clause", offset);
-        return _definition is null
-            ? throw SqlException.Unsupported("mutual recursion between WITH items", offset)
-            : new(Id, Name, CopyColumns(scope));
+        if (_definition is null)
+            throw SqlException.Unsupported("mutual recursion between WITH items", offset);
+        return new(Id, Name, CopyColumns(scope));
     }
 
     private WorkTableNode ReadItself(Scope scope, string? barrier, int offset)

@@ -92,9 +92,9 @@ internal static class ExpressionBinder
     private static Expression BindSubscript(SubscriptSyntax subscript, Scope scope)
     {
         var operand = Bind(subscript.Operand, scope);
-        return subscript.Operand is SubscriptSyntax && operand is Call call && call.Function == SpecialForms.Subscript
-            ? throw SqlException.Unsupported("more than one subscript")
-            : scope.Resolver.Subscript(operand, TriggerArguments.BindIndex(subscript, operand, scope));
+        if (subscript.Operand is SubscriptSyntax && operand is Call call && call.Function == SpecialForms.Subscript)
+            throw SqlException.Unsupported("more than one subscript");
+        return scope.Resolver.Subscript(operand, TriggerArguments.BindIndex(subscript, operand, scope));
     }
 
     private static Constant BindLiteral(LiteralSyntax literal, Scope scope)

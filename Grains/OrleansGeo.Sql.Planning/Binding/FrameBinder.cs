@@ -26,9 +26,9 @@ internal static class FrameBinder
             var value = unit == FrameUnit.Range
                 ? BindDistance(distance, order[0].Value.Type, inner)
                 : ExpressionBinder.BindAs(distance, inner, SqlType.BigInt, name);
-            return value.FindColumns().Exists(column => scope.Columns[column.Column].Level == scope.Level)
-                ? throw new SqlException(SqlStates.InvalidColumnReference, $"argument of {name} must not have columns", distance.Offset)
-                : value;
+            if (value.FindColumns().Exists(column => scope.Columns[column.Column].Level == scope.Level))
+                throw new SqlException(SqlStates.InvalidColumnReference, $"argument of {name} must not have columns", distance.Offset);
+            return value;
         }
     }
 
@@ -43,8 +43,8 @@ internal static class FrameBinder
             { Kind: >= TypeKind.Date and <= TypeKind.Interval } => SqlType.Interval,
             _ => null,
         };
-        return type is not null && Conversions.Exists(value.Type, type, CastContext.Implicit)
-            ? scope.Resolver.Cast(value, type, CastContext.Implicit)
-            : throw SqlException.Unsupported($"RANGE of the type {key.Name} with an offset of the type {value.Type.Name}", syntax.Offset);
+        if (type is null || !Conversions.Exists(value.Type, type, CastContext.Implicit))
+            throw SqlException.Unsupported($"RANGE of the type {key.Name} with an offset of the type {value.Type.Name}", syntax.Offset);
+        return scope.Resolver.Cast(value, type, CastContext.Implicit);
     }
 }

@@ -54,13 +54,18 @@ internal static class FromBinder
         return new(alias.Name.Text, [.. columns.Select(column => column.IsHidden ? column : Renamed(column))]);
     }
 
-    public static ImmutableArray<string> RenameColumns(ImmutableArray<string> names, AliasSyntax alias) =>
-        alias.Columns.Length <= names.Length
-            ? [.. alias.Columns.Select(column => column.Text), .. names[alias.Columns.Length..]]
-            : throw new SqlException(
+    public static ImmutableArray<string> RenameColumns(ImmutableArray<string> names, AliasSyntax alias)
+    {
+        if (alias.Columns.Length > names.Length)
+        {
+            throw new SqlException(
                 SqlStates.InvalidColumnReference,
                 $"\"{alias.Name.Text}\" has {names.Length} columns available but {alias.Columns.Length} columns specified",
                 alias.Name.Offset);
+        }
+
+        return [.. alias.Columns.Select(column => column.Text), .. names[alias.Columns.Length..]];
+    }
 
     private static BoundFrom BindTable(TableSyntax syntax, Scope scope)
     {

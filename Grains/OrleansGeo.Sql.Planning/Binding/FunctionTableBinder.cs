@@ -54,14 +54,14 @@ internal static class FunctionTableBinder
         var offset = function.Call.Offset;
         if (function.Columns.IsEmpty)
         {
-            return calls.Any(call => call.Type == SqlType.Record)
-                ? throw new SqlException(SqlStates.SyntaxError, "a function that returns record needs a column definition list", offset)
-                : calls;
+            if (calls.Any(call => call.Type == SqlType.Record))
+                throw new SqlException(SqlStates.SyntaxError, "a function that returns record needs a column definition list", offset);
+            return calls;
         }
 
-        return calls is [{ Type.Kind: TypeKind.Record } call] && call.Function.Result.Shape is null
-            ? [Define(call, ShapeOf(function.Columns, scope), offset)]
-            : throw new SqlException(SqlStates.SyntaxError, "a column definition list needs a function that returns record", offset);
+        if (calls is not [{ Type.Kind: TypeKind.Record } call] || call.Function.Result.Shape is not null)
+            throw new SqlException(SqlStates.SyntaxError, "a column definition list needs a function that returns record", offset);
+        return [Define(call, ShapeOf(function.Columns, scope), offset)];
     }
 
     private static RecordShape ShapeOf(ImmutableArray<FieldDefinitionSyntax> columns, Scope scope)
@@ -76,9 +76,9 @@ internal static class FunctionTableBinder
 
         ImmutableArray<RecordField> fields =
             [.. columns.Select(one => new RecordField(one.Name.Text, ExpressionBinder.BindType(one.Type, scope)))];
-        return fields.Any(field => field.Type.HasRecords)
-            ? throw SqlException.Unsupported("the type record in a column definition list", columns[0].Name.Offset)
-            : new(fields);
+        if (fields.Any(field => field.Type.HasRecords))
+            throw SqlException.Unsupported("the type record in a column definition list", columns[0].Name.Offset);
+        return new(fields);
     }
 
     // A function such as unnest only passes records on. The list can rename their fields, but cannot convert them.

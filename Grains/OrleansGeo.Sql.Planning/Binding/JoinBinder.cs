@@ -66,10 +66,13 @@ internal static class JoinBinder
     {
         // Tables of different schemas may have the same name.
         var schemas = left.ToLookup(relation => relation.Name, relation => relation.Schema, StringComparer.Ordinal);
-        return right.FirstOrDefault(relation => relation.Name is not null
-            && schemas[relation.Name].Any(schema => schema is null || (relation.Schema ?? schema) == schema)) is { } repeated
-            ? throw new SqlException(SqlStates.DuplicateAlias, $"table name \"{repeated.Name}\" specified more than once", offset)
-            : left.AddRange(right);
+        if (right.FirstOrDefault(relation => relation.Name is not null
+            && schemas[relation.Name].Any(schema => schema is null || (relation.Schema ?? schema) == schema)) is { } repeated)
+        {
+            throw new SqlException(SqlStates.DuplicateAlias, $"table name \"{repeated.Name}\" specified more than once", offset);
+        }
+
+        return left.AddRange(right);
     }
 
     private static ImmutableArray<Relation> Optional(ImmutableArray<Relation> side, bool isOptional) =>

@@ -85,7 +85,9 @@ internal static class NameResolution
             foreach (var column in relation.NeedsQualifier ? [] : relation.Find(name.Text, match))
             {
                 RequireAllowed(relation, name);
-                found = found is null ? column : throw Ambiguous(name);
+                if (found is not null)
+                    throw Ambiguous(name);
+                found = column;
             }
         }
         return found;
@@ -127,10 +129,16 @@ internal static class NameResolution
         return null;
     }
 
-    private static Relation RequireAllowed(Relation relation, Identifier name) => !relation.IsForbidden
-        ? relation
-        : throw new SqlException(
-            SqlStates.InvalidColumnReference, $"a lateral reference to \"{name.Text}\" needs an inner or left join", name.Offset);
+    private static Relation RequireAllowed(Relation relation, Identifier name)
+    {
+        if (relation.IsForbidden)
+        {
+            throw new SqlException(
+                SqlStates.InvalidColumnReference, $"a lateral reference to \"{name.Text}\" needs an inner or left join", name.Offset);
+        }
+
+        return relation;
+    }
 
     private static SqlException Ambiguous(Identifier name) =>
         new(SqlStates.AmbiguousColumn, $"column reference \"{name.Text}\" is ambiguous", name.Offset);

@@ -34,9 +34,12 @@ internal static class OrderedSetBinder
 
         SqlException Missing() => new(SqlStates.UndefinedFunction, $"function {call.Name} does not exist for these arguments");
 
-        Expression AsDouble(Expression number) => Conversions.Exists(number.Type, SqlType.Double, CastContext.Implicit)
-            ? scope.Resolver.Cast(number, SqlType.Double, CastContext.Implicit)
-            : throw Missing();
+        Expression AsDouble(Expression number)
+        {
+            if (!Conversions.Exists(number.Type, SqlType.Double, CastContext.Implicit))
+                throw Missing();
+            return scope.Resolver.Cast(number, SqlType.Double, CastContext.Implicit);
+        }
     }
 
     private static Expression Collect(CallSyntax call, Expression value, ImmutableArray<Expression> arguments, Scope scope)
@@ -44,9 +47,9 @@ internal static class OrderedSetBinder
         var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [value], scope);
         var owner = scope.Columns[sorted.FindColumns()[0].Column].Level;
         var columns = arguments.SelectMany(static one => one.FindColumns());
-        return owner != scope.Level && columns.Any(column => scope.Columns[column.Column].Level.Depth > owner.Depth)
-            ? throw new SqlException(SqlStates.GroupingError, "an aggregate of an enclosing query cannot have an argument of an inner one")
-            : sorted;
+        if (owner != scope.Level && columns.Any(column => scope.Columns[column.Column].Level.Depth > owner.Depth))
+            throw new SqlException(SqlStates.GroupingError, "an aggregate of an enclosing query cannot have an argument of an inner one");
+        return sorted;
     }
 
     private static Call BindRank(CallSyntax call, ScalarFunction function, Expression key, Expression sought, Scope scope)

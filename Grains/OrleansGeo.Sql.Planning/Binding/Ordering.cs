@@ -58,8 +58,13 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
         if (syntax is null)
             return null;
         var count = ExpressionBinder.BindAs(syntax, scope, SqlType.BigInt, scope.Clause.Name);
-        return scope.Columns.Find(count, scope.Level, ColumnRole.Input) is null ? count : throw new SqlException(
-            SqlStates.InvalidColumnReference, $"argument of {scope.Clause.Name} must not contain variables", syntax.Offset);
+        if (scope.Columns.Find(count, scope.Level, ColumnRole.Input) is not null)
+        {
+            throw new SqlException(
+                SqlStates.InvalidColumnReference, $"argument of {scope.Clause.Name} must not contain variables", syntax.Offset);
+        }
+
+        return count;
     }
 
     private Ordering WithDistinct(TargetList targets)

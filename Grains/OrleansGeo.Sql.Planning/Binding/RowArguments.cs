@@ -14,9 +14,9 @@ internal static class RowArguments
             [.. call.Arguments.Select((syntax, index) => TryBindRow(call, index, scope) ?? ExpressionBinder.Bind(syntax, scope))];
 
         // The row of a table has no type of its own in pg_type.
-        return call.Name == "pg_typeof" && arguments is [{ Type: var type }] && (type.Element ?? type).Shape is { Table: not null }
-            ? throw SqlException.Unsupported("pg_typeof of the row of a table")
-            : arguments;
+        if (call.Name == "pg_typeof" && arguments is [{ Type: var type }] && (type.Element ?? type).Shape is { Table: not null })
+            throw SqlException.Unsupported("pg_typeof of the row of a table");
+        return arguments;
     }
 
     private static Expression? TryBindRow(CallSyntax call, int index, Scope scope)

@@ -126,6 +126,7 @@ internal static class SchemaExpressions
     {
         var tokens = new TokenCursor(text);
         var result = parse(tokens);
-        return tokens.Current.Kind == TokenKind.End ? result : throw tokens.Unexpected();
+        tokens.ExpectEnd();
+        return result;
     }
 }

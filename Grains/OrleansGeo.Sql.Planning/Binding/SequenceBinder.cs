@@ -170,10 +170,13 @@ internal static class SequenceBinder
             && table.Columns[column].Name == name[(length + 1)..^Suffix.Length]
         select (table, column);
 
-    private static Expression BindArgument(CallSyntax call, ExpressionSyntax syntax, SqlType type, Scope scope) =>
-        ExpressionBinder.Bind(syntax, scope) is var value && Conversions.Exists(value.Type, type, CastContext.Implicit)
-            ? scope.Resolver.Cast(value, type, CastContext.Implicit)
-            : throw Missing(call);
+    private static Expression BindArgument(CallSyntax call, ExpressionSyntax syntax, SqlType type, Scope scope)
+    {
+        var value = ExpressionBinder.Bind(syntax, scope);
+        if (!Conversions.Exists(value.Type, type, CastContext.Implicit))
+            throw Missing(call);
+        return scope.Resolver.Cast(value, type, CastContext.Implicit);
+    }
 
     private static string? BindName(CallSyntax call, ExpressionSyntax syntax, Scope scope)
     {

@@ -58,9 +58,11 @@ internal static class SubqueryBinder
         if (rows.Columns is not [var column])
             throw new SqlException(SqlStates.SyntaxError, "subquery must return only one column");
         scope.Statement.ResolvedNames[syntax.Offset] = column.Name;
-        return syntax.Form == SubqueryForm.Scalar ? new(SubqueryKind.Scalar, rows.Plan, column.Type)
-            : column.Type.Element is null ? new(SubqueryKind.Array, rows.Plan, column.Type.ToArray())
-            : throw SqlException.Unsupported("an array of more than one dimension");
+        if (syntax.Form == SubqueryForm.Scalar)
+            return new(SubqueryKind.Scalar, rows.Plan, column.Type);
+        if (column.Type.Element is not null)
+            throw SqlException.Unsupported("an array of more than one dimension");
+        return new(SubqueryKind.Array, rows.Plan, column.Type.ToArray());
     }
 
     private static (BoundRows Rows, Expression Test) BindTest(string symbol, ExpressionSyntax left, SubquerySyntax right, Scope scope)

@@ -19,9 +19,12 @@ internal static class TableResolution
     public static SqlTable? TryFind(TableSyntax syntax, ISqlCatalog? catalog) => Search(syntax, catalog).Table;
 
     /// <summary>Returns a table of the database.</summary>
-    public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog) => FindTableOrView(syntax, catalog) is { View: null } table
-        ? table
-        : throw new SqlException(SqlStates.WrongObjectType, $"\"{syntax.Name.Text}\" is a view, and not a table", syntax.Offset);
+    public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog)
+    {
+        if (FindTableOrView(syntax, catalog) is not { View: null } table)
+            throw new SqlException(SqlStates.WrongObjectType, $"\"{syntax.Name.Text}\" is a view, and not a table", syntax.Offset);
+        return table;
+    }
 
     /// <summary>Returns the table that a statement writes, directly or through a view; or a view that only triggers write.</summary>
     public static SqlTable FindWritten(TableSyntax syntax, ISqlCatalog? catalog)
@@ -50,9 +53,12 @@ internal static class TableResolution
     }
 
     /// <summary>Returns a name if its schema exists. Only queries and writes report a missing schema as a missing table.</summary>
-    public static TableSyntax InSchema(TableSyntax syntax, ISqlCatalog? catalog) =>
-        syntax.Schema is { } schema && !SearchPath.IsBuiltIn(schema.Text) && catalog?.HasSchema(schema.Text) != true
-            ? throw NoSchema(schema) : syntax;
+    public static TableSyntax InSchema(TableSyntax syntax, ISqlCatalog? catalog)
+    {
+        if (syntax.Schema is { } schema && !SearchPath.IsBuiltIn(schema.Text) && catalog?.HasSchema(schema.Text) != true)
+            throw NoSchema(schema);
+        return syntax;
+    }
 
     /// <summary>Refuses a name in another database.</summary>
     public static void CheckDatabase(TableSyntax syntax, ISqlCatalog? catalog)

@@ -105,8 +105,13 @@ internal sealed class TargetList
         {
             if (literal.Kind != LiteralKind.Number || !int.TryParse(literal.Text, provider: null, out var position))
                 throw new SqlException(SqlStates.SyntaxError, $"non-integer constant in {clause.Name}", key.Offset);
-            return position >= 1 && position <= VisibleCount ? position - 1 : throw new SqlException(
-                SqlStates.InvalidColumnReference, $"{clause.Name} position {position} is not in select list", key.Offset);
+            if (position < 1 || position > VisibleCount)
+            {
+                throw new SqlException(
+                    SqlStates.InvalidColumnReference, $"{clause.Name} position {position} is not in select list", key.Offset);
+            }
+
+            return position - 1;
         }
         if (key is not ColumnSyntax { Qualifier.IsEmpty: true, Name: var name })
             return null;

@@ -56,9 +56,9 @@ internal static class TypeDeclarations
         var origins = ImmutableArray.CreateBuilder<(string, string)>();
         while (tokens.Accept("value"))
         {
-            var label = TypeStatementParser.ParseString(tokens);
+            var label = tokens.Take(TokenKind.String).Text;
             tokens.Expect("was");
-            origins.Add((label, TypeStatementParser.ParseString(tokens)));
+            origins.Add((label, tokens.Take(TokenKind.String).Text));
         }
 
         return origins.DrainToImmutable();
@@ -67,9 +67,9 @@ internal static class TypeDeclarations
     private static DomainRules ParseRules(TokenCursor tokens, SqlType baseType)
     {
         var isRequired = tokens.Accept("not", "null");
-        var value = tokens.Accept("default") ? TypeStatementParser.ParseString(tokens) : null;
+        var value = tokens.Accept("default") ? tokens.Take(TokenKind.String).Text : null;
         var checks = new List<DomainCheck>();
-        while (tokens.Accept("check")) checks.Add(CheckOf(tokens.TakeLabel().Text, TypeStatementParser.ParseString(tokens), baseType));
+        while (tokens.Accept("check")) checks.Add(CheckOf(tokens.TakeLabel().Text, tokens.Take(TokenKind.String).Text, baseType));
         return new(isRequired, value, [.. checks]);
     }
 }

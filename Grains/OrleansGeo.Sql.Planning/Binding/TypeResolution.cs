@@ -69,8 +69,12 @@ internal static class TypeResolution
         syntax.Schema is { } schema ? new Identifier(schema, IsQuoted: true, syntax.Offset) : null,
         new(syntax.LocalName, IsQuoted: true, syntax.Offset), syntax.Offset);
 
-    private static SqlType? ArrayOf(SqlType? element) =>
-        element?.Domain is null ? element?.ToArray() : throw SqlException.Unsupported("an array of a domain");
+    private static SqlType? ArrayOf(SqlType? element)
+    {
+        if (element?.Domain is not null)
+            throw SqlException.Unsupported("an array of a domain");
+        return element?.ToArray();
+    }
 
     private static SqlException Missing(TypeSyntax syntax, ICollationCatalog? catalog, SqlException unknown) =>
         syntax.Schema is { } schema && catalog?.HasSchema(schema) == false

@@ -122,8 +122,9 @@ internal static class WindowBinder
         {
             SqlType[] both = [value.Type, fallback.Type];
             var common = TypeCategories.FindSharedDomain(both) ?? TypeCategories.FindCommon(both);
-            type = common is not null && Converts(value, common) && Converts(fallback, common) ? common : throw Missing(name, arguments);
-            type = type.WithCollation(DerivedCollation.Of(arguments).Collation);
+            if (common is null || !Converts(value, common) || !Converts(fallback, common))
+                throw Missing(name, arguments);
+            type = common.WithCollation(DerivedCollation.Of(arguments).Collation);
         }
         if (type.Kind == TypeKind.Unknown)
             throw new SqlException(SqlStates.DatatypeMismatch, "could not determine polymorphic type because input has type unknown");

@@ -42,7 +42,9 @@ internal static class CallParser
             tokens.Accept("(", ")");
         if (!keyword.Text.Contains("time", StringComparison.Ordinal) || !tokens.Accept("("))
             return new(keyword.Text, [], keyword.Offset);
-        var precision = tokens.Current.Kind == TokenKind.Number ? OperandParser.Parse(tokens) : throw tokens.Unexpected();
+        if (tokens.Current.Kind != TokenKind.Number)
+            throw tokens.Unexpected();
+        var precision = OperandParser.Parse(tokens);
         tokens.Expect(")");
         return new(keyword.Text, [precision], keyword.Offset);
     }

@@ -100,11 +100,11 @@ internal sealed class CopyOptionRules(List<CopyOption> given, bool isFrom)
     {
         var header = "match".Equals(Find("header")?.Value, StringComparison.OrdinalIgnoreCase) ? CopyHeader.Match
             : IsOn("header") ? CopyHeader.Present : CopyHeader.None;
-        return header == CopyHeader.Match && !isFrom
-            ? throw Error(SqlStates.FeatureNotSupported, "header", "COPY TO cannot use HEADER MATCH")
-            : header != CopyHeader.None && _format == CopyFormat.Binary
-                ? throw Error(SqlStates.FeatureNotSupported, "header", "cannot specify HEADER in BINARY mode")
-            : header;
+        if (header == CopyHeader.Match && !isFrom)
+            throw Error(SqlStates.FeatureNotSupported, "header", "COPY TO cannot use HEADER MATCH");
+        if (header != CopyHeader.None && _format == CopyFormat.Binary)
+            throw Error(SqlStates.FeatureNotSupported, "header", "cannot specify HEADER in BINARY mode");
+        return header;
     }
 
     private string? Encoding() => Text("encoding") is not { } name ? null : ClientEncoding.NameOf(name)

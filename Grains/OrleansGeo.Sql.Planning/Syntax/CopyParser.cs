@@ -37,9 +37,9 @@ internal static class CopyParser
         tokens.Expect("(");
         var query = QueryParser.Parse(tokens, allowsWrite: true);
         tokens.Expect(")");
-        return query is WriteSyntax { Returning.IsEmpty: true }
-            ? throw new SqlException(SqlStates.FeatureNotSupported, "COPY query must have a RETURNING clause", query.Offset)
-            : query;
+        if (query is WriteSyntax { Returning.IsEmpty: true })
+            throw new SqlException(SqlStates.FeatureNotSupported, "COPY query must have a RETURNING clause", query.Offset);
+        return query;
     }
 
     private static void ParseChannel(TokenCursor tokens)
@@ -59,7 +59,7 @@ internal static class CopyParser
     private static void ParseOptions(TokenCursor tokens, List<CopyOption> options)
     {
         if (tokens.Accept("using", "delimiters") || tokens.Accept("delimiters"))
-            options.Add(Option("delimiter", tokens.Offset, TakeString(tokens)));
+            options.Add(Option("delimiter", tokens.Offset, tokens.Take(TokenKind.String).Text));
         tokens.Accept("with");
         if (tokens.At("("))
         {
@@ -100,9 +100,6 @@ internal static class CopyParser
         if (word is "binary" or "csv" or "header" or "freeze")
             return word is "binary" or "csv" ? Option("format", offset, word) : new(word, offset);
         tokens.Accept("as");
-        return Option(word, offset, TakeString(tokens));
+        return Option(word, offset, tokens.Take(TokenKind.String).Text);
     }
-
-    private static string TakeString(TokenCursor tokens) =>
-        tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : throw tokens.Unexpected();
 }

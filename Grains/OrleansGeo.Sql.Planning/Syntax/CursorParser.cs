@@ -11,11 +11,7 @@ internal static class CursorParser
         var name = tokens.TakeName().Text;
         var options = new HashSet<string>(StringComparer.Ordinal);
         while (!tokens.Accept("cursor"))
-        {
-            options.Add(tokens.Accept("no", "scroll") ? "no scroll"
-                : tokens.Current.Word is "binary" or "scroll" or "insensitive" or "asensitive" ? tokens.Take().Text
-                : throw tokens.Unexpected());
-        }
+            options.Add(tokens.Accept("no", "scroll") ? "no scroll" : tokens.TakeOneOf("binary", "scroll", "insensitive", "asensitive"));
 
         var isHoldable = !tokens.Accept("without", "hold") && tokens.Accept("with", "hold");
         tokens.Expect("for");
@@ -72,7 +68,9 @@ internal static class CursorParser
     private static QuerySyntax ParseQuery(TokenCursor tokens)
     {
         var query = QueryParser.Parse(tokens, allowsWrite: true);
-        return query is WriteSyntax ? throw new SqlException(SqlStates.SyntaxError, "DECLARE CURSOR needs a query", query.Offset) : query;
+        if (query is WriteSyntax)
+            throw new SqlException(SqlStates.SyntaxError, "DECLARE CURSOR needs a query", query.Offset);
+        return query;
     }
 
     private static void CheckOptions(HashSet<string> options, bool isHoldable, List<LockSyntax> locks)

@@ -161,7 +161,7 @@ internal static class ExpressionParser
 
         // Dumps of PostgreSQL name the operators of citext with the schema public.
         _ = tokens.Accept("pg_catalog", ".") || tokens.Accept("public", ".");
-        var symbol = tokens.Current.Kind == TokenKind.Operator ? tokens.Take().Text : throw tokens.Unexpected();
+        var symbol = tokens.Take(TokenKind.Operator).Text;
         tokens.Expect(")");
         return symbol;
     }
@@ -231,9 +231,9 @@ internal static class ExpressionParser
                 return new OperatorSyntax(isNegated ? "!~" : "~", left, new CallSyntax(SimilarPattern.Name, pattern, offset), offset);
             default:
                 var right = ParseRight(tokens, Precedence.Pattern);
-                return left is RowSyntax { Fields.Length: 2 } one && right is RowSyntax { Fields.Length: 2 } other
-                    ? new CallSyntax("overlaps", [.. one.Fields, .. other.Fields], offset)
-                    : throw new SqlException(SqlStates.SyntaxError, "OVERLAPS needs two values in parentheses on each side", offset);
+                if (left is not RowSyntax { Fields.Length: 2 } one || right is not RowSyntax { Fields.Length: 2 } other)
+                    throw new SqlException(SqlStates.SyntaxError, "OVERLAPS needs two values in parentheses on each side", offset);
+                return new CallSyntax("overlaps", [.. one.Fields, .. other.Fields], offset);
         }
     }
 

@@ -30,9 +30,9 @@ internal static class FunctionTableParser
     private static ExpressionSyntax ParseCall(TokenCursor tokens)
     {
         var call = CallParser.TryParse(tokens) ?? throw tokens.Unexpected();
-        return call is CallSyntax { Over: not null } or CallSyntax { Filter: not null }
-            ? throw new SqlException(SqlStates.SyntaxError, "a function in FROM cannot have FILTER or OVER", call.Offset)
-            : call;
+        if (call is CallSyntax { Over: not null } or CallSyntax { Filter: not null })
+            throw new SqlException(SqlStates.SyntaxError, "a function in FROM cannot have FILTER or OVER", call.Offset);
+        return call;
     }
 
     private static FieldDefinitionSyntax ParseColumn(TokenCursor tokens)

@@ -170,8 +170,9 @@ internal sealed class Lexer
         }
 
         var text = SkipSpace() && (At("'") || At("E'") || At("e'")) ? Read().Value : "";
-        return text is [> ' ' and <= '~' and not ('+' or '\'' or '"') and var escape] && !char.IsAsciiHexDigit(escape) ? escape
-            : throw Mistake("invalid Unicode escape character", end);
+        if (text is not [> ' ' and <= '~' and not ('+' or '\'' or '"') and var escape] || char.IsAsciiHexDigit(escape))
+            throw Mistake("invalid Unicode escape character", end);
+        return escape;
     }
 
     private string ReadQuotedName()
@@ -186,7 +187,9 @@ internal sealed class Lexer
             _next += Peek() == '"' ? 2 : 1;
         }
         _next++;
-        return name.Length > 0 ? name.ToString() : throw Mistake("zero-length delimited identifier", start);
+        if (name.Length == 0)
+            throw Mistake("zero-length delimited identifier", start);
+        return name.ToString();
     }
 
     private string ReadString(int start, bool hasEscapes)
@@ -251,7 +254,9 @@ internal sealed class Lexer
     {
         var start = _next++;
         SkipDigits();
-        return BeginsName(Peek()) ? throw Mistake("trailing junk after parameter", start) : _text[(start + 1).._next];
+        if (BeginsName(Peek()))
+            throw Mistake("trailing junk after parameter", start);
+        return _text[(start + 1).._next];
     }
 
     private string ReadNumber()
@@ -269,7 +274,9 @@ internal sealed class Lexer
             _next += exponent;
             SkipDigits();
         }
-        return BeginsName(Peek()) ? throw Mistake("trailing junk after numeric literal", start) : _text[start.._next];
+        if (BeginsName(Peek()))
+            throw Mistake("trailing junk after numeric literal", start);
+        return _text[start.._next];
     }
 
     private void SkipDigits()

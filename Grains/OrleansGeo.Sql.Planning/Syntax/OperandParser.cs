@@ -30,11 +30,16 @@ internal static class OperandParser
         return new(SubqueryForm.Scalar, query, tokens.TextFrom(offset), offset);
     }
 
-    private static ParameterSyntax ParseParameter(Token token) =>
-        int.TryParse(token.Text, CultureInfo.InvariantCulture, out var number) && number is > 0 and <= SyntaxLimits.ParametersMax
-            ? new(number, token.Offset)
-            : throw new SqlException(
+    private static ParameterSyntax ParseParameter(Token token)
+    {
+        if (!int.TryParse(token.Text, CultureInfo.InvariantCulture, out var number) || number is <= 0 or > SyntaxLimits.ParametersMax)
+        {
+            throw new SqlException(
                 SqlStates.UndefinedParameter, $"the number of a parameter must be 1 to {SyntaxLimits.ParametersMax}", token.Offset);
+        }
+
+        return new(number, token.Offset);
+    }
 
     private static ExpressionSyntax ParseNamed(TokenCursor tokens)
     {

@@ -11,7 +11,10 @@ internal static class QueryParser
         var with = tokens.At("with") ? ParseWith(tokens) : null;
         var query = (allowsWrite ? WriteParser.TryParse(tokens) : null) ?? ParseUnions(tokens);
         if (with is not null)
-            query = query.With is null ? query with { With = with } : throw Repeated("WITH", with.Offset);
+        {
+            RefuseSecond("WITH", isPresent: query.With is not null, with.Offset);
+            query = query with { With = with };
+        }
         query = query is WriteSyntax ? query : ParseEnding(tokens, query);
         tokens.Nesting.Leave(entered);
         return query;
@@ -34,8 +37,11 @@ internal static class QueryParser
         return tokens.TakeList(ParseOrder);
     }
 
-    private static SqlException Repeated(string clause, int offset) =>
-        new(SqlStates.SyntaxError, $"multiple {clause} clauses not allowed", offset);
+    private static void RefuseSecond(string clause, bool isPresent, int offset)
+    {
+        if (isPresent)
+            throw new SqlException(SqlStates.SyntaxError, $"multiple {clause} clauses not allowed", offset);
+    }
 
     private static WithSyntax ParseWith(TokenCursor tokens)
     {
@@ -110,7 +116,10 @@ internal static class QueryParser
     private static QuerySyntax ParseEnding(TokenCursor tokens, QuerySyntax query)
     {
         if (ParseOrderBy(tokens) is [var first, ..] orderBy)
-            query = query.OrderBy.IsEmpty ? query with { OrderBy = orderBy } : throw Repeated("ORDER BY", first.Expression.Offset);
+        {
+            RefuseSecond("ORDER BY", isPresent: !query.OrderBy.IsEmpty, first.Expression.Offset);
+            query = query with { OrderBy = orderBy };
+        }
         var locks = ParseLocks(tokens);
         ExpressionSyntax? limit = null, skip = null;
         while (true)
@@ -129,9 +138,15 @@ internal static class QueryParser
         }
         query = query with { Locks = query.Locks.AddRange(locks.IsEmpty ? ParseLocks(tokens) : locks) };
         if (skip is not null)
-            query = query.Skip is null ? query with { Skip = skip } : throw Repeated("OFFSET", skip.Offset);
+        {
+            RefuseSecond("OFFSET", isPresent: query.Skip is not null, skip.Offset);
+            query = query with { Skip = skip };
+        }
         if (limit is not null)
-            query = query.Limit is null ? query with { Limit = limit } : throw Repeated("LIMIT", limit.Offset);
+        {
+            RefuseSecond("LIMIT", isPresent: query.Limit is not null, limit.Offset);
+            query = query with { Limit = limit };
+        }
         return query;
     }
 
@@ -149,7 +164,9 @@ internal static class QueryParser
     {
         var offset = tokens.Take().Offset;
         var limit = tokens.At("all") ? new LiteralSyntax(LiteralKind.Null, "", tokens.Take().Offset) : ExpressionParser.Parse(tokens);
-        return tokens.At(",") ? throw new SqlException(SqlStates.SyntaxError, "LIMIT #,# is not allowed; use OFFSET", offset) : limit;
+        if (tokens.At(","))
+            throw new SqlException(SqlStates.SyntaxError, "LIMIT #,# is not allowed; use OFFSET", offset);
+        return limit;
     }
 
     private static ExpressionSyntax ParseFetch(TokenCursor tokens)
@@ -176,11 +193,7 @@ internal static class QueryParser
         while (tokens.At("for"))
         {
             var offset = tokens.Take().Offset;
-            var strength = tokens.Accept("update") ? LockStrength.Update
-                : tokens.Accept("no", "key", "update") ? LockStrength.NoKeyUpdate
-                : tokens.Accept("share") ? LockStrength.Share
-                : tokens.Accept("key", "share") ? LockStrength.KeyShare
-                : throw tokens.Unexpected();
+            var strength = ParseStrength(tokens);
             var tables = tokens.Accept("of") ? tokens.TakeList(static t => t.TakeName()) : [];
             var locking = tokens.Accept("nowait") ? RowLocking.NoWait
                 : tokens.Accept("skip", "locked") ? RowLocking.SkipLocked : RowLocking.Wait;
@@ -189,5 +202,18 @@ internal static class QueryParser
         }
 
         return locks.DrainToImmutable();
+    }
+
+    private static LockStrength ParseStrength(TokenCursor tokens)
+    {
+        if (tokens.Accept("update"))
+            return LockStrength.Update;
+        if (tokens.Accept("no", "key", "update"))
+            return LockStrength.NoKeyUpdate;
+        if (tokens.Accept("share"))
+            return LockStrength.Share;
+        if (tokens.Accept("key", "share"))
+            return LockStrength.KeyShare;
+        throw tokens.Unexpected();
     }
 }

@@ -20,14 +20,18 @@ internal static class RelationNames
             {
                 if (!isQuoted)
                     part.Append(char.IsAsciiLetterUpper(text[next]) ? char.ToLowerInvariant(text[next]) : text[next]);
+                else if (text[next] != '"' && !isOpen)
+                    throw InvalidName(offset);
                 else if (text[next] != '"')
-                    part.Append(isOpen ? text[next] : throw InvalidName(offset));
+                    part.Append(text[next]);
                 else if ((isOpen = !isOpen) && next > 0 && text[next - 1] == '"')
                     part.Append('"');
             }
 
             var name = isQuoted ? part.ToString() : part.ToString().Trim();
-            parts.Add(isOpen || name.Length == 0 ? throw InvalidName(offset) : new(Truncate(name), isQuoted, offset));
+            if (isOpen || name.Length == 0)
+                throw InvalidName(offset);
+            parts.Add(new(Truncate(name), isQuoted, offset));
         }
         while (next++ < text.Length);
         return parts switch

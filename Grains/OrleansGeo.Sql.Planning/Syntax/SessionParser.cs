@@ -49,9 +49,9 @@ internal static class SessionParser
         if (tokens.Accept("session", "characteristics", "as", "transaction"))
         {
             var defaults = TransactionParser.ParseModes(tokens);
-            return defaults.AsOfSystemTime is { } time
-                ? throw SqlException.Unsupported("AS OF SYSTEM TIME for all transactions of a session", time.Offset)
-                : new SetModes(defaults, IsDefault: true);
+            if (defaults.AsOfSystemTime is { } time)
+                throw SqlException.Unsupported("AS OF SYSTEM TIME for all transactions of a session", time.Offset);
+            return new SetModes(defaults, IsDefault: true);
         }
 
         var isLocal = tokens.Accept("local");
@@ -91,7 +91,7 @@ internal static class SessionParser
             tokens.Expect(")");
         }
 
-        var text = tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : throw tokens.Unexpected();
+        var text = tokens.Take(TokenKind.String).Text;
         var unit = tokens.Accept("hour", "to", "minute") ? TimeField.Minute : tokens.Accept("hour") ? TimeField.Hour : TimeField.Second;
         var isNumber = text.Trim().TrimStart('+', '-').All(static next => char.IsAsciiDigit(next) || next == '.');
         var interval = IntervalParser.Parse(isNumber ? $"{text} {unit}" : text, IntervalForm.Postgres);
@@ -101,7 +101,7 @@ internal static class SessionParser
 
     private static SetModes ParseSnapshot(TokenCursor tokens)
     {
-        var id = tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
+        var id = tokens.Take(TokenKind.String);
         var modes = new TransactionModes(null, true) { AsOfSystemTime = new LiteralSyntax(LiteralKind.String, id.Text, id.Offset) };
         return new(modes, IsDefault: false) { ImportsSnapshot = true };
     }
@@ -142,10 +142,9 @@ internal static class SessionParser
     {
         var sign = tokens.Accept("-") ? "-" : "";
         var isSigned = sign == "-" || tokens.Accept("+");
-        return tokens.Current.Kind == TokenKind.Number
-            || (!isSigned && tokens.Current.Kind is TokenKind.String or TokenKind.Word or TokenKind.QuotedName)
-            ? sign + tokens.Take().Text
-            : throw tokens.Unexpected();
+        if (!isSigned && tokens.Current.Kind is TokenKind.String or TokenKind.Word or TokenKind.QuotedName)
+            return tokens.Take().Text;
+        return sign + tokens.Take(TokenKind.Number).Text;
     }
 
     private static LockTable ParseLock(TokenCursor tokens)
@@ -162,11 +161,15 @@ internal static class SessionParser
     private static SessionStatement ParseDiscard(TokenCursor tokens)
     {
         tokens.Expect("discard");
-        return tokens.Accept("all") ? new DiscardAll()
-            : tokens.Accept("plans") ? new Cleanup("DISCARD PLANS")
-            : tokens.Accept("sequences") ? new Cleanup("DISCARD SEQUENCES")
-            : tokens.Accept("temp") || tokens.Accept("temporary") ? new Cleanup("DISCARD TEMP")
-            : throw tokens.Unexpected();
+        if (tokens.Accept("all"))
+            return new DiscardAll();
+        if (tokens.Accept("plans"))
+            return new Cleanup("DISCARD PLANS");
+        if (tokens.Accept("sequences"))
+            return new Cleanup("DISCARD SEQUENCES");
+        if (tokens.Accept("temp") || tokens.Accept("temporary"))
+            return new Cleanup("DISCARD TEMP");
+        throw tokens.Unexpected();
     }
 
     private static Execute ParseExecute(TokenCursor tokens)

@@ -126,11 +126,13 @@ internal static class SqlParser
                 _ = IsOn();
                 return options;
             case "buffers" or "wal" or "settings":
-                return !IsOn() ? options
-                    : throw SqlException.Unsupported($"the option {name.Text.ToUpperInvariant()} of EXPLAIN", name.Offset);
+                if (IsOn())
+                    throw SqlException.Unsupported($"the option {name.Text.ToUpperInvariant()} of EXPLAIN", name.Offset);
+                return options;
             case "format":
-                return value is "text" or "json" ? options with { IsJson = value == "json" }
-                    : throw SqlException.Unsupported("a format of EXPLAIN other than TEXT and JSON", name.Offset);
+                if (value is not ("text" or "json"))
+                    throw SqlException.Unsupported("a format of EXPLAIN other than TEXT and JSON", name.Offset);
+                return options with { IsJson = value == "json" };
             default:
                 throw new SqlException(SqlStates.SyntaxError, $"unrecognized EXPLAIN option \"{name.Text}\"", name.Offset);
         }

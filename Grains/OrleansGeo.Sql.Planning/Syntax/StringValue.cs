@@ -33,9 +33,12 @@ internal sealed class StringValue(int offset)
         }
     }
 
-    public string Finish() => Utf8.IsValid(_bytes.WrittenSpan) && !_bytes.WrittenSpan.Contains((byte)0)
-        ? Encoding.UTF8.GetString(_bytes.WrittenSpan)
-        : throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\"", offset);
+    public string Finish()
+    {
+        if (!Utf8.IsValid(_bytes.WrittenSpan) || _bytes.WrittenSpan.Contains((byte)0))
+            throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\"", offset);
+        return Encoding.UTF8.GetString(_bytes.WrittenSpan);
+    }
 
     private static uint ReadCodePoint(string text, ref int next)
     {

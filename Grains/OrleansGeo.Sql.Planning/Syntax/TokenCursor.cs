@@ -57,6 +57,22 @@ internal sealed class TokenCursor
         return _tokens[_next++];
     }
 
+    /// <summary>Takes a token of the kind, or fails with a syntax error.</summary>
+    public Token Take(TokenKind kind)
+    {
+        if (Current.Kind != kind)
+            throw Unexpected();
+        return Take();
+    }
+
+    /// <summary>Takes one of the words and returns it, or fails with a syntax error.</summary>
+    public string TakeOneOf(params ReadOnlySpan<string> words)
+    {
+        if (!words.Contains(Current.Word))
+            throw Unexpected();
+        return Take().Text;
+    }
+
     /// <summary>Returns the text from the offset to the end of the token that was taken last.</summary>
     public ReadOnlyMemory<char> TextFrom(int offset) => _text.AsMemory(offset, TakenEnd - offset);
 
@@ -117,6 +133,12 @@ internal sealed class TokenCursor
         }
     }
 
+    public void ExpectEnd()
+    {
+        if (Current.Kind != TokenKind.End)
+            throw Unexpected();
+    }
+
     /// <summary>Fails with 0A000 if the sequence comes next.</summary>
     public void Refuse(string feature, params ReadOnlySpan<string> sequence)
     {
@@ -131,7 +153,12 @@ internal sealed class TokenCursor
             throw Alternatives.Refusal(feature, Offset);
     }
 
-    public Identifier TakeName() => Keywords.IsName(Current) ? TakeLabel() : throw Unexpected();
+    public Identifier TakeName()
+    {
+        if (!Keywords.IsName(Current))
+            throw Unexpected();
+        return TakeLabel();
+    }
 
     /// <summary>Takes a name at a place where reserved words are names too: after AS in a select list, or after a dot.</summary>
     public Identifier TakeLabel()

@@ -38,7 +38,8 @@ internal sealed record CycleSyntax(
     {
         tokens.Expect(keyword);
         var mark = ExpressionParser.ParseSigned(tokens);
-        return mark is LiteralSyntax or CastSyntax { Operand: LiteralSyntax } ? mark
-            : throw new SqlException(SqlStates.SyntaxError, "the mark of CYCLE must be a constant", mark.Offset);
+        if (mark is not (LiteralSyntax or CastSyntax { Operand: LiteralSyntax }))
+            throw new SqlException(SqlStates.SyntaxError, "the mark of CYCLE must be a constant", mark.Offset);
+        return mark;
     }
 }

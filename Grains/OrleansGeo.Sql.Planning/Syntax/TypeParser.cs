@@ -33,7 +33,7 @@ internal static class TypeParser
         if (!AtConstant(tokens))
             return null;
         var type = ParseElement(tokens, isConstant: true);
-        var text = tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
+        var text = tokens.Take(TokenKind.String);
         var value = text.Text;
         if (type is { Name: "interval" } && IsIntervalField(tokens.Current))
             (value, type) = ApplyIntervalFields(tokens, value, type);
@@ -70,7 +70,9 @@ internal static class TypeParser
         {
             var isRange = (first, tokens.Current.Word)
                 is ("year", "month") or ("day", "hour") or ("day" or "hour", "minute") or ("day" or "hour" or "minute", "second");
-            last = isRange ? tokens.Take().Text : throw tokens.Unexpected();
+            if (!isRange)
+                throw tokens.Unexpected();
+            last = tokens.Take().Text;
         }
         if (last == "second" && tokens.At("("))
             type = type with { Modifiers = ParseLength(tokens) };

@@ -45,9 +45,9 @@ internal static class WindowParser
         if (hasEnd)
             tokens.Expect("and");
         var end = hasEnd ? ParseBound(tokens) : (Bound: FrameBound.CurrentRow, Offset: null);
-        return start.Bound == FrameBound.UnboundedFollowing || end.Bound == FrameBound.UnboundedPreceding || end.Bound < start.Bound
-            ? throw new SqlException(SqlStates.WindowingError, "a frame cannot end before it starts", offset)
-            : new(new(unit, start.Bound, end.Bound, ParseExclusion(tokens)), start.Offset, end.Offset);
+        if (start.Bound == FrameBound.UnboundedFollowing || end.Bound == FrameBound.UnboundedPreceding || end.Bound < start.Bound)
+            throw new SqlException(SqlStates.WindowingError, "a frame cannot end before it starts", offset);
+        return new(new(unit, start.Bound, end.Bound, ParseExclusion(tokens)), start.Offset, end.Offset);
     }
 
     private static (FrameBound Bound, ExpressionSyntax? Offset) ParseBound(TokenCursor tokens)
@@ -60,15 +60,23 @@ internal static class WindowParser
             return (FrameBound.CurrentRow, null);
 
         var distance = ExpressionParser.Parse(tokens);
-        return tokens.Accept("preceding") ? (FrameBound.Preceding, distance)
-            : tokens.Accept("following") ? (FrameBound.Following, distance)
-            : throw tokens.Unexpected();
+        if (tokens.Accept("preceding"))
+            return (FrameBound.Preceding, distance);
+        if (tokens.Accept("following"))
+            return (FrameBound.Following, distance);
+        throw tokens.Unexpected();
     }
 
-    private static FrameExclusion ParseExclusion(TokenCursor tokens) =>
-        !tokens.Accept("exclude") || tokens.Accept("no", "others") ? FrameExclusion.NoOthers
-        : tokens.Accept("current", "row") ? FrameExclusion.CurrentRow
-        : tokens.Accept("group") ? FrameExclusion.Group
-        : tokens.Accept("ties") ? FrameExclusion.Ties
-        : throw tokens.Unexpected();
+    private static FrameExclusion ParseExclusion(TokenCursor tokens)
+    {
+        if (!tokens.Accept("exclude") || tokens.Accept("no", "others"))
+            return FrameExclusion.NoOthers;
+        if (tokens.Accept("current", "row"))
+            return FrameExclusion.CurrentRow;
+        if (tokens.Accept("group"))
+            return FrameExclusion.Group;
+        if (tokens.Accept("ties"))
+            return FrameExclusion.Ties;
+        throw tokens.Unexpected();
+    }
 }

@@ -77,9 +77,9 @@ internal static class WriteParser
             key = CallParser.TryParse(tokens) ?? new ColumnSyntax([], tokens.TakeName(), offset);
         if (tokens.Current.Word is "asc" or "desc" or "nulls")
             throw new SqlException(SqlStates.InvalidColumnReference, "an order is not allowed in an ON CONFLICT clause", tokens.Offset);
-        return tokens.At("collate") || Keywords.IsName(tokens.Current)
-            ? throw SqlException.Unsupported("a collation or an operator class in ON CONFLICT", tokens.Offset)
-            : key;
+        if (tokens.At("collate") || Keywords.IsName(tokens.Current))
+            throw SqlException.Unsupported("a collation or an operator class in ON CONFLICT", tokens.Offset);
+        return key;
     }
 
     private static UpdateSyntax ParseUpdate(TokenCursor tokens)

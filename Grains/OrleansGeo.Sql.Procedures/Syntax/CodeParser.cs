@@ -95,9 +95,7 @@ internal static class CodeParser
         tokens.Refuse("another option of PL/pgSQL than #variable_conflict", "#");
         var block = new BlockParser(reader, new(reader, routine)).ParseOutermost();
         tokens.Accept(";");
-        if (tokens.Current.Kind != TokenKind.End)
-            throw tokens.Unexpected();
-
+        tokens.ExpectEnd();
         return block;
     }
 }

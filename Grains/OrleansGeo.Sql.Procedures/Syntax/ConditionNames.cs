@@ -92,7 +92,7 @@ internal static class ConditionNames
             return (name.Text, StatesOf(name.Text, name.Offset));
         }
 
-        var code = RoutineOptionParser.TakeString(tokens);
+        var code = tokens.Take(TokenKind.String);
         if (!IsState(code.Text))
         {
             throw new SqlException(SqlStates.SyntaxError, "invalid SQLSTATE code", code.Offset);

@@ -236,7 +236,8 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private void Alter(AlterRoutineStatement alter, SqlRoutine routine)
     {
         RefuseAggregate(routine, isRefused: !alter.Options.IsEmpty, "CREATE OR REPLACE");
-        var schema = catalog.CheckSchema(alter.NewSchema) is { } wrong ? throw wrong : alter.NewSchema?.Text ?? routine.Schema;
+        catalog.RequireSchema(alter.NewSchema);
+        var schema = alter.NewSchema?.Text ?? routine.Schema;
         var next = alter.Options.Aggregate(routine.Syntax, static (before, option) => option(before));
         (next, var comment) = (next with { Name = alter.NewName?.Text ?? next.Name }, CommentOf(routine));
         RoutineRules.CheckOptions(next);

@@ -49,9 +49,12 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
     public long? FindRelation(string text)
     {
         var name = RelationNames.Parse(text, offset: 0, QualifiedNames.NameOf(database));
-        return name.Schema is { } schema && !Objects.SchemaOids.ContainsKey(schema.Text) && !Path.HasTemporary(schema.Text)
-            ? throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist")
-            : Find(name.Schema?.Text, name.Name.Text)?.Oid;
+        if (name.Schema is { } schema && !Objects.SchemaOids.ContainsKey(schema.Text) && !Path.HasTemporary(schema.Text))
+        {
+            throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist");
+        }
+
+        return Find(name.Schema?.Text, name.Name.Text)?.Oid;
     }
 
     /// <summary>Returns the name of a relation as a statement must write it, with its schema unless the path leads to it.</summary>

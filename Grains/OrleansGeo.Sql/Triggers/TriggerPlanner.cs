@@ -58,7 +58,12 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
                 plan.Skip(isExcused, Missing(found, statement.Name));
                 break;
             case RenameTriggerStatement { NewName: var name }:
-                var renamed = (Find(found, name) ?? former).Id == former.Id ? former with { Name = name.Text } : throw Exists(found, name);
+                if ((Find(found, name) ?? former).Id != former.Id)
+                {
+                    throw Exists(found, name);
+                }
+
+                var renamed = former with { Name = name.Text };
                 plan.Add(StepOf(table, table.Spec with { Triggers = found.Triggers.Replace(former, renamed) }, "changeTrigger"));
                 break;
             default:

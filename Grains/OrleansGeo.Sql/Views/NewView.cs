@@ -109,8 +109,12 @@ internal sealed class NewView
                 throw SqlException.Unsupported($"a column of the type {result.Type.Name} in a view", create.Offset);
             }
 
-            columns.Add(seen.Add(name) ? new(name, result.Name, Comment: null)
-                : throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name}\" specified more than once", create.Offset));
+            if (!seen.Add(name))
+            {
+                throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name}\" specified more than once", create.Offset);
+            }
+
+            columns.Add(new(name, result.Name, Comment: null));
         }
 
         return columns.DrainToImmutable();

@@ -14,9 +14,16 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
     };
 
     /// <summary>Returns the position of a column of a view.</summary>
-    public static int PositionOf(TableInfo view, Identifier column) =>
-        view.Spec.View!.Columns.ToList().FindIndex(one => one.Name == column.Text) is >= 0 and var position ? position
-            : throw new SqlException(SqlStates.UndefinedColumn, $"column \"{column.Text}\" does not exist", column.Offset);
+    public static int PositionOf(TableInfo view, Identifier column)
+    {
+        var position = view.Spec.View!.Columns.ToList().FindIndex(one => one.Name == column.Text);
+        if (position < 0)
+        {
+            throw new SqlException(SqlStates.UndefinedColumn, $"column \"{column.Text}\" does not exist", column.Offset);
+        }
+
+        return position;
+    }
 
     public void Add(DefinitionStatement statement)
     {
@@ -53,7 +60,12 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
             return catalog.InfoOf(catalog.Resolve(name)!);
         }
 
-        return catalog.Resolve(name) is null && catalog.FindSerial(name) is null ? null : throw NotView(name);
+        if (catalog.Resolve(name) is not null || catalog.FindSerial(name) is not null)
+        {
+            throw NotView(name);
+        }
+
+        return null;
     }
 
     private void Create(CreateViewStatement create, NewView view)
@@ -71,7 +83,12 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
             throw DefinitionCatalog.Exists(create.Name.Name);
         }
 
-        Replace(catalog.HasTable(name) && catalog.InfoOf(name) is { Spec.View: not null } old ? old : throw NotView(create.Name), view);
+        if (!catalog.HasTable(name) || catalog.InfoOf(name) is not { Spec.View: not null } old)
+        {
+            throw NotView(create.Name);
+        }
+
+        Replace(old, view);
     }
 
     // As in PostgreSQL, a view of a temporary table is temporary.
@@ -84,8 +101,13 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
         }
 
         var stored = catalog.NewNameOf(name);
-        return !needsTemporary || TemporaryNames.IsTable(stored) ? stored : throw new SqlException(
-            SqlStates.InvalidTableDefinition, "cannot create temporary relation in non-temporary schema", name.Offset);
+        if (needsTemporary && !TemporaryNames.IsTable(stored))
+        {
+            throw new SqlException(
+                SqlStates.InvalidTableDefinition, "cannot create temporary relation in non-temporary schema", name.Offset);
+        }
+
+        return stored;
     }
 
     private void Replace(TableInfo old, NewView view)
@@ -163,9 +185,12 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
                 break;
             case TableAction.RenameColumn { Name: var name } rename:
                 var next = WithColumn(view, rename.Column, column => column with { Name = name.Text });
-                plan.Add(view.Spec.View!.Columns.Any(column => column.Name == name.Text)
-                    ? throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name.Text}\" already exists", name.Offset)
-                    : new DefinitionStep.OnDefinition(new(view, next), "changeView"));
+                if (view.Spec.View!.Columns.Any(column => column.Name == name.Text))
+                {
+                    throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name.Text}\" already exists", name.Offset);
+                }
+
+                plan.Add(new DefinitionStep.OnDefinition(new(view, next), "changeView"));
                 break;
             case TableAction.SetDefault or TableAction.WithoutEffect:
                 throw SqlException.Unsupported("a default or an option for a view or its column", alter.Actions[0].Offset);
@@ -177,7 +202,8 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
     private void Rename(TableInfo view, string schema, Identifier name)
     {
         var stored = QualifiedNames.Join(schema, name.Text);
-        new AlterTablePlanner(new(new(catalog, view.Spec, context), plan))
-            .Rename(catalog.IsTaken(stored) ? throw DefinitionCatalog.Exists(name) : stored);
+        var planner = new AlterTablePlanner(new(new(catalog, view.Spec, context), plan));
+        catalog.RequireFree(stored, name);
+        planner.Rename(stored);
     }
 }

@@ -70,8 +70,13 @@ internal static class DigestFunctions
 
     private static SqlValue RandomBytes(Invocation call)
     {
-        var bytes = call[0].AsInt64 is >= 1 and <= RandomBytesMax and var count ? new byte[count]
-            : throw new SqlException(SqlStates.ExternalRoutineFailed, $"gen_random_bytes returns 1 to {RandomBytesMax} bytes");
+        var count = call[0].AsInt64;
+        if (count is < 1 or > RandomBytesMax)
+        {
+            throw new SqlException(SqlStates.ExternalRoutineFailed, $"gen_random_bytes returns 1 to {RandomBytesMax} bytes");
+        }
+
+        var bytes = new byte[count];
         SystemFunctions.FillUnpredictably(bytes, call.Context);
         return SqlValue.Bytea(bytes);
     }

@@ -69,6 +69,18 @@ internal static class LikePattern
         return pattern[p] == '_' ? next : text.IndexOf(LiteralAt(pattern, p), next);
     }
 
-    private static char LiteralAt(string pattern, int p) => pattern[p] != '\\' ? pattern[p] : p + 1 < pattern.Length ? pattern[p + 1]
-        : throw new SqlException(SqlStates.InvalidEscapeSequence, "LIKE pattern must not end with escape character");
+    private static char LiteralAt(string pattern, int p)
+    {
+        if (pattern[p] != '\\')
+        {
+            return pattern[p];
+        }
+
+        if (p + 1 >= pattern.Length)
+        {
+            throw new SqlException(SqlStates.InvalidEscapeSequence, "LIKE pattern must not end with escape character");
+        }
+
+        return pattern[p + 1];
+    }
 }

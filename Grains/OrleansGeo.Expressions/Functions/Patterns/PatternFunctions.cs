@@ -85,10 +85,21 @@ internal static class PatternFunctions
     private static string Latin1(SqlValue value) => Encoding.Latin1.GetString(value.AsBytes);
 
     /// <summary>Reads the options in an argument, which the call may lack.</summary>
-    public static RegexFlags FlagsAt(Invocation call, int index, bool allowsGlobal) => index >= call.Count ? default
-        : default(RegexFlags).With(call[index].AsText) is { } flags && (allowsGlobal || !flags.IsGlobal) ? flags
-        : throw new SqlException(
-            SqlStates.InvalidParameterValue, $"invalid regular expression options: \"{ValueLimits.Excerpt(call[index].AsText)}\"");
+    public static RegexFlags FlagsAt(Invocation call, int index, bool allowsGlobal)
+    {
+        if (index >= call.Count)
+        {
+            return default;
+        }
+
+        if (default(RegexFlags).With(call[index].AsText) is not { } flags || (!allowsGlobal && flags.IsGlobal))
+        {
+            throw new SqlException(
+                SqlStates.InvalidParameterValue, $"invalid regular expression options: \"{ValueLimits.Excerpt(call[index].AsText)}\"");
+        }
+
+        return flags;
+    }
 
     private static Match? FirstMatch(Invocation call, RegexPattern pattern) =>
         pattern.Matches(call[0].AsText, call.Context).FirstOrDefault();

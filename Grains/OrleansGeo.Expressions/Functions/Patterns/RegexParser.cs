@@ -42,7 +42,12 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         }
 
         var root = ParseBranches(number: 0, depth: 0);
-        return Rest.IsEmpty ? root : throw Invalid("parentheses () not balanced");
+        if (!Rest.IsEmpty)
+        {
+            throw Invalid("parentheses () not balanced");
+        }
+
+        return root;
     }
 
     private static SqlException Invalid(string reason) => new(SqlStates.InvalidRegularExpression, $"invalid regular expression: {reason}");
@@ -60,7 +65,12 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     private RegexNode.Group ParseBranches(int number, int depth)
     {
-        List<RegexNode.Sequence> branches = depth <= DepthMax ? [] : throw TooComplex();
+        if (depth > DepthMax)
+        {
+            throw TooComplex();
+        }
+
+        List<RegexNode.Sequence> branches = [];
         do
         {
             List<RegexNode> items = [];
@@ -102,7 +112,8 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         if (Take("("))
         {
             var group = ParseBranches(Take("?:") || _openLookarounds > 0 ? 0 : ++Captures, depth + 1);
-            return Take(")") ? group : throw Invalid("parentheses () not balanced");
+            CloseGroup();
+            return group;
         }
 
         return ParseAnchor() ?? (RegexNode)new RegexNode.Character(
@@ -119,7 +130,16 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         _openLookarounds++;
         var body = ParseBranches(number: 0, depth + 1);
         _openLookarounds--;
-        return Take(")") ? new(body, isAhead, isNegated) : throw Invalid("parentheses () not balanced");
+        CloseGroup();
+        return new(body, isAhead, isNegated);
+    }
+
+    private void CloseGroup()
+    {
+        if (!Take(")"))
+        {
+            throw Invalid("parentheses () not balanced");
+        }
     }
 
     private RegexNode.Anchor? ParseAnchor()
@@ -132,8 +152,12 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             return boundary;
         }
 
-        return Take(@"\Y") ? throw Unsupported(@"\Y")
-            : Take(@"\A") ? new(RegexNode.Anchor.TextStart) : Take(@"\Z") ? new(RegexNode.Anchor.TextEnd)
+        if (Take(@"\Y"))
+        {
+            throw Unsupported(@"\Y");
+        }
+
+        return Take(@"\A") ? new(RegexNode.Anchor.TextStart) : Take(@"\Z") ? new(RegexNode.Anchor.TextEnd)
             : Take("^") ? new(_flags.AnchorsAtNewline ? RegexNode.Anchor.LineStart : RegexNode.Anchor.TextStart)
             : Take("$") ? new(_flags.AnchorsAtNewline ? RegexNode.Anchor.LineEnd : RegexNode.Anchor.TextEnd) : null;
     }
@@ -168,8 +192,17 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         var rest = Rest;
         var digits = NumericText.TakeDigits(ref rest);
         _position += digits.Length;
-        return digits.IsEmpty ? null : int.TryParse(digits, CultureInfo.InvariantCulture, out var count) && count <= RepeatMax ? count
-            : throw Invalid("invalid repetition count(s)");
+        if (digits.IsEmpty)
+        {
+            return null;
+        }
+
+        if (!int.TryParse(digits, CultureInfo.InvariantCulture, out var count) || count > RepeatMax)
+        {
+            throw Invalid("invalid repetition count(s)");
+        }
+
+        return count;
     }
 
     private CharacterSet ParseBracket()
@@ -191,7 +224,12 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
             var first = ParseBracketCharacter();
             var last = StartsRange() && Take("-") ? ParseBracketCharacter() : first;
-            ranges.Add(first <= last ? (first, last) : throw Invalid("invalid character range"));
+            if (first > last)
+            {
+                throw Invalid("invalid character range");
+            }
+
+            ranges.Add((first, last));
         }
 
         var set = classes.Union(Cased(new(ranges)));
@@ -215,7 +253,13 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             return null;
         }
 
-        var name = Rest.IndexOf(":]") is >= 0 and var end ? Rest[..end].ToString() : throw Invalid("brackets [] not balanced");
+        var end = Rest.IndexOf(":]");
+        if (end < 0)
+        {
+            throw Invalid("brackets [] not balanced");
+        }
+
+        var name = Rest[..end].ToString();
         _position += name.Length + 2;
         return Class(name);
     }
@@ -236,13 +280,23 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     {
         var (set, use) = CharacterClasses.Find(name, _flags.IgnoresCase) ?? throw Invalid("invalid character class");
         ClassUse |= use;
-        return use == ClassUse.None || ++_namedClasses <= NamedClassesMax ? set : throw TooComplex();
+        if (use != ClassUse.None && ++_namedClasses > NamedClassesMax)
+        {
+            throw TooComplex();
+        }
+
+        return set;
     }
 
     private int ParseCharacter()
     {
         var isEscaped = Take(@"\");
-        var character = Rest.IsEmpty ? throw Invalid(@"invalid escape \ sequence") : CodePoints.At(pattern, _position);
+        if (Rest.IsEmpty)
+        {
+            throw Invalid(@"invalid escape \ sequence");
+        }
+
+        var character = CodePoints.At(pattern, _position);
         _position += CodePoints.WidthAt(pattern, _position);
         return !isEscaped || character > 'z' || !char.IsAsciiLetterOrDigit((char)character) ? character : character switch
         {
@@ -272,13 +326,35 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             _position++;
         }
 
-        return _position - start < digitsMin ? throw Invalid(@"invalid escape \ sequence")
-            : uint.TryParse(pattern.AsSpan(start.._position), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value)
-                && value <= 0x10FFFF ? (int)value : throw Unsupported("a character beyond Unicode");
+        if (_position - start < digitsMin)
+        {
+            throw Invalid(@"invalid escape \ sequence");
+        }
+
+        if (!uint.TryParse(pattern.AsSpan(start.._position), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value)
+            || value > 0x10FFFF)
+        {
+            throw Unsupported("a character beyond Unicode");
+        }
+
+        return (int)value;
     }
 
-    private CharacterSet Cased(CharacterSet set) => !_flags.IgnoresCase ? set
-        : (_casedCharacters += set.Count) <= CasedCharactersMax ? set.WithOtherCases() : throw TooComplex();
+    private CharacterSet Cased(CharacterSet set)
+    {
+        if (!_flags.IgnoresCase)
+        {
+            return set;
+        }
+
+        _casedCharacters += set.Count;
+        if (_casedCharacters > CasedCharactersMax)
+        {
+            throw TooComplex();
+        }
+
+        return set.WithOtherCases();
+    }
 
     private CharacterSet Negate(CharacterSet set) => (_flags.StopsAtNewline ? set.Union(CharacterSet.Of('\n')) : set).Complement();
 

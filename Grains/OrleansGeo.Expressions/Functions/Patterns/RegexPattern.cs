@@ -23,7 +23,12 @@ internal sealed partial class RegexPattern
     public RegexPattern(string pattern, RegexFlags flags)
     {
         var parser = new RegexParser(pattern, flags);
-        _root = pattern.Length <= LengthMax && parser.Parse() is { Size: <= SizeMax } root ? root : throw RegexParser.TooComplex();
+        if (pattern.Length > LengthMax || parser.Parse() is not { Size: <= SizeMax } root)
+        {
+            throw RegexParser.TooComplex();
+        }
+
+        _root = root;
         if (_root.WithAllParts.Any(IsNestedAndAmbiguous))
         {
             throw RegexParser.TooComplex();
@@ -141,10 +146,17 @@ internal sealed partial class RegexPattern
 
         // Parentheses around the whole expression belong to each of its branches.
         var group = _root.Branches is [{ Items: [RegexNode.Group inner] }] ? inner : _root;
-        return group.Branches.Count > BranchesMax ? throw RegexParser.TooComplex()
-            : group.Branches.TrueForAll(branch => RegexAmbiguity.HasSameMatch(branch, allowsLazy: false))
-                ? [.. group.Branches.Select(branch => Build(new RegexNode.Group([branch], group.Number), context))]
-                : throw SqlException.Unsupported("extracting or replacing with a regular expression that can match in several ways");
+        if (group.Branches.Count > BranchesMax)
+        {
+            throw RegexParser.TooComplex();
+        }
+
+        if (!group.Branches.TrueForAll(branch => RegexAmbiguity.HasSameMatch(branch, allowsLazy: false)))
+        {
+            throw SqlException.Unsupported("extracting or replacing with a regular expression that can match in several ways");
+        }
+
+        return [.. group.Branches.Select(branch => Build(new RegexNode.Group([branch], group.Number), context))];
     }
 
     private void Admit(string text, EvaluationContext context)

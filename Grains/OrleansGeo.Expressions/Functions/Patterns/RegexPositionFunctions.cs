@@ -65,7 +65,11 @@ internal static class RegexPositionFunctions
     private static int NumberAt(Invocation call, int index, int least, int most = int.MaxValue)
     {
         var number = index < call.Count ? (int)call[index].AsInt64 : least;
-        return number >= least && number <= most ? number
-            : throw new SqlException(SqlStates.InvalidParameterValue, $"argument {index + 1} must be {least} to {most}, not {number}");
+        if (number < least || number > most)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, $"argument {index + 1} must be {least} to {most}, not {number}");
+        }
+
+        return number;
     }
 }

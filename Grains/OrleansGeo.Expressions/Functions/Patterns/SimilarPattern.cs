@@ -27,7 +27,12 @@ internal static class SimilarPattern
         {
             if (isEscaped)
             {
-                result.AppendBounded(next == "\"" && depth == 0 ? throw SqlException.Unsupported("a marker in SIMILAR TO") : $"\\{next}");
+                if (next == "\"" && depth == 0)
+                {
+                    throw SqlException.Unsupported("a marker in SIMILAR TO");
+                }
+
+                result.AppendBounded($"\\{next}");
                 isEscaped = false;
             }
             else if (next == escape)

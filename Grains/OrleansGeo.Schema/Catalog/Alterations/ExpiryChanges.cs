@@ -61,10 +61,13 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
         }
 
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
-        return await fences.RaiseAsync(scope, table) is not { } late
-            ? scope.Ok(new ExpiryInfo(table.Spec.Expiry))
-            : scope.Fail<ExpiryInfo>(CatalogCommit.Unconfirmed(
+        if (await fences.RaiseAsync(scope, table) is { } late)
+        {
+            return scope.Fail<ExpiryInfo>(CatalogCommit.Unconfirmed(
                 $"the expiry was changed, but some nodes may still use the previous rule; repeat the request: {late.Detail}"));
+        }
+
+        return scope.Ok(new ExpiryInfo(table.Spec.Expiry));
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableExpiry? expiry)

@@ -55,13 +55,20 @@ internal static class ColumnDefinitions
     {
         try
         {
-            type = text.Length <= GeoLimits.ExpressionBytesMax
-                ? StoredType.Declared(SchemaExpressions.ParseType(text))
-                : throw new SqlException(SqlStates.LimitExceeded, "the name is too long");
+            if (text.Length > GeoLimits.ExpressionBytesMax)
+            {
+                throw new SqlException(SqlStates.LimitExceeded, "the name is too long");
+            }
+
+            type = StoredType.Declared(SchemaExpressions.ParseType(text));
 
             // Without a length, this type keeps trailing spaces, and has no name that reads as the same type again.
-            return (type.Sql.Element ?? type.Sql) is { Kind: TypeKind.Char, Length: null }
-                ? throw SqlException.Unsupported("bpchar without a length") : null;
+            if ((type.Sql.Element ?? type.Sql) is { Kind: TypeKind.Char, Length: null })
+            {
+                throw SqlException.Unsupported("bpchar without a length");
+            }
+
+            return null;
         }
         catch (SqlException error)
         {
@@ -159,8 +166,12 @@ internal static class ColumnDefinitions
     {
         try
         {
-            var expression = column.DefaultFunction!.Length <= GeoLimits.ExpressionBytesMax
-                ? RowDefaults.Bind(column) : throw new SqlException(SqlStates.LimitExceeded, "the expression is too long");
+            if (column.DefaultFunction!.Length > GeoLimits.ExpressionBytesMax)
+            {
+                throw new SqlException(SqlStates.LimitExceeded, "the expression is too long");
+            }
+
+            var expression = RowDefaults.Bind(column);
             var isUuid = expression is Call { Function.Name: "gen_random_uuid" };
             if (!RowDefaults.NeedsSql(column))
             {

@@ -97,7 +97,8 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
         if (operation.HasEnded)
         {
-            return await RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late ? begun : begun with
+            var late = await RaiseAsync(scope, table);
+            return late is null or { Kind: GeoErrorKind.NotFound } ? begun : begun with
             {
                 Error = CatalogCommit.Unconfirmed(
                     $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}"),
@@ -122,7 +123,10 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         var error = await fences.RaiseAsync(scope, table);
         foreach (var spec in table.Spec.ForeignKeys.Where(static key => !key.Valid))
         {
-            error ??= ForeignKey.Of(core.View, table, spec) is { } key ? await fences.RaiseAsync(scope, key.Parent.Table) : null;
+            if (error is null && ForeignKey.Of(core.View, table, spec) is { } key)
+            {
+                error = await fences.RaiseAsync(scope, key.Parent.Table);
+            }
         }
 
         return error;

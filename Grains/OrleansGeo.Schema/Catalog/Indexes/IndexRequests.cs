@@ -27,10 +27,14 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
         var (table, found, error) = await catalog.ReadTableAsync(scope, name, SystemKeys.NextId);
 
         // The view of the operations shows below whether a job works on the index already. So it must be as new as this read.
-        var late = found.IsEmpty || work is IndexWork.Add ? null : await core.RefreshSystemAsync(scope);
-        if (late is not null || table is null)
+        if (!found.IsEmpty && work is not IndexWork.Add && await core.RefreshSystemAsync(scope) is { } late)
         {
-            return (null, late ?? error);
+            return (null, late);
+        }
+
+        if (table is null)
+        {
+            return (null, error);
         }
 
         // An index that a draft has prepared may never exist. For this write, DraftGate waits and then asks again.

@@ -210,7 +210,8 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             plan.Writes.Add(CatalogChanges.Touch(SystemKeys.Database(name.Database), found[1]));
         }
 
-        return await AddAsync(scope, plan, table, moved, database) is { } unplaced ? (null, unplaced) : (plan.Finish(), null);
+        var unplaced = await AddAsync(scope, plan, table, moved, database);
+        return unplaced is null ? (plan.Finish(), null) : (null, unplaced);
     }
 
     // Adds the record of the table, and a range for each new partition. Enough live nodes are needed to raise a goal. To move a table away

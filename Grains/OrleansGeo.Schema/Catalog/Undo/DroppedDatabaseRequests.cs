@@ -102,7 +102,13 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
         foreach (var table in DroppedDatabases.TablesOf(view, kept))
         {
             // Only after a recovery of the system range can ranges be ahead of their record. Otherwise a lost range prevents no undo.
-            var (enforced, unreached) = view.Recovery is null ? (0, null) : await fences.HighestAsync(scope, table.Info);
+            if (view.Recovery is null)
+            {
+                writes.AddRange(Return(table, target, 0));
+                continue;
+            }
+
+            var (enforced, unreached) = await fences.HighestAsync(scope, table.Info);
             if (unreached is not null || enforced == RangeDescriptor.DroppedSchema)
             {
                 return (null, unreached ?? NotKept(dropped));

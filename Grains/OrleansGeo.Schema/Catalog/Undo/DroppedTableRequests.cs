@@ -30,7 +30,12 @@ internal sealed class DroppedTableRequests(
             target.Database, SystemKeys.Table(target.Database, target.Table), scope.Options.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
         var table = await fences.AnswerAsync(scope, end);
-        return table.IsOk ? await ReportAsync(scope, table.Value, end.Version) : scope.Fail<UndroppedTable>(table.Error);
+        if (!table.IsOk)
+        {
+            return scope.Fail<UndroppedTable>(table.Error);
+        }
+
+        return await ReportAsync(scope, table.Value, end.Version);
     }
 
     /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>
@@ -39,9 +44,14 @@ internal sealed class DroppedTableRequests(
         var body = RequestIds.Hash($"purge table {RequestIds.Names(dropped.Database, dropped.Table)}");
         var request = new CatalogRequest(dropped.Database, SystemKeys.Dropped(id), scope.Options.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, async () =>
-            await core.RefreshSystemAsync(scope) is { } late ? (null, late)
-            : DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null)
-            : (null, NotKept(dropped)));
+        {
+            if (await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return (null, late);
+            }
+
+            return DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null) : (null, NotKept(dropped));
+        });
         return end.Error is { } failed ? scope.Fail<TableInfo>(failed) : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
 

@@ -73,7 +73,12 @@ internal sealed class DraftReplacement(
         var writer = new SuccessorWriter(core, services, conversion, numberIndex, evaluate);
         var copy = new RowCopy(core, services, draft, work.Former, writer);
         draft.NoteHeld(work.Table.Id, draft.HoldOf(work.Table.Id)! with { IsFilled = true });
-        var error = await CopyStoredAsync(scope, copy, progress) ?? (wasClosed ? null : await CloseAsync(scope, copy, closing, progress));
+        var error = await CopyStoredAsync(scope, copy, progress);
+        if (!wasClosed)
+        {
+            error ??= await CloseAsync(scope, copy, closing, progress);
+        }
+
         if (numberIndex is { } index && writer.Numbered > 0)
         {
             draft.NoteAdded(work.Table.Id, index);
@@ -92,7 +97,11 @@ internal sealed class DraftReplacement(
         while (error is null && !copy.IsAtEnd)
         {
             // Other requests wait for a closed table, so its copy takes no pause.
-            await (IsClosed ? Task.CompletedTask : throttle.RestAsync());
+            if (!IsClosed)
+            {
+                await throttle.RestAsync();
+            }
+
             if (core.Host.Time.GetElapsedTime(caughtUpAt) > s_lagMax)
             {
                 caughtUpAt = core.Host.Time.GetTimestamp();
@@ -120,14 +129,21 @@ internal sealed class DraftReplacement(
         for (var before = long.MaxValue; error is null && changed > FewChanges && changed < before;)
         {
             before = changed;
-            (changed, error) = await progress.ReportAsync(scope, copy, "copying the rows that have changed") is { } ended ? (0, ended)
-                : await copy.CatchUpAsync(scope, core.Host.Clock);
+            error = await progress.ReportAsync(scope, copy, "copying the rows that have changed");
+            if (error is null)
+            {
+                (changed, error) = await copy.CatchUpAsync(scope, core.Host.Clock);
+            }
         }
 
         error ??= await progress.ReportStageAsync(scope, copy, "waiting for the transactions that use the table")
             ?? await _holds.MakeExclusiveAsync(scope, closing);
-        return error is not null || PlantedBug.Is(BugSkipsLastChanges) ? error
-            : (await copy.CatchUpAsync(scope, HlcTimestamp.Later(draft.SettledAt, core.Host.Clock))).Error;
+        if (error is not null || PlantedBug.Is(BugSkipsLastChanges))
+        {
+            return error;
+        }
+
+        return (await copy.CatchUpAsync(scope, HlcTimestamp.Later(draft.SettledAt, core.Host.Clock))).Error;
     }
 
     private async Task<GeoError?> SetCountersAsync(RequestState scope, long numbered)
@@ -142,12 +158,23 @@ internal sealed class DraftReplacement(
     private async Task<GeoError?> SetCounterAsync(RequestState scope, int position, long numbered)
     {
         var (origin, counter) = (work.Origins[position], new SequenceCounter(core, work.Table, position));
-        var (next, error) = origin.Added?.Sequence is { } added && numbered > 0 ? (added.ValueAfter(numbered), null)
-            : origin.KeepsCounter && !PlantedBug.Is(BugLosesCounters) ? await ReadCounterAsync(scope, origin.Position)
-            : default;
+        (decimal? next, GeoError? error) = (null, null);
+        if (origin.Added?.Sequence is { } added && numbered > 0)
+        {
+            next = added.ValueAfter(numbered);
+        }
+        else if (origin.KeepsCounter && !PlantedBug.Is(BugLosesCounters))
+        {
+            (next, error) = await ReadCounterAsync(scope, origin.Position);
+        }
+
+        if (next is not { } value)
+        {
+            return error;
+        }
 
         // An attempt that arrives late must not set the counter back.
-        return next is { } value ? await counter.SetAsync(scope, value, onlyIfUnused: true) : error;
+        return await counter.SetAsync(scope, value, onlyIfUnused: true);
     }
 
     // Returns no value for a counter that was never used.
@@ -161,7 +188,11 @@ internal sealed class DraftReplacement(
 
         scope.AddTable(counter.Table);
         var (stored, error) = await counter.ReadAsync(scope, at: null);
-        return error is not null || stored.Version == HlcTimestamp.Zero ? (null, error)
-            : (await core.Reservations.TakeBackAsync(scope, counter.Key, stored), null);
+        if (error is not null || stored.Version == HlcTimestamp.Zero)
+        {
+            return (null, error);
+        }
+
+        return (await core.Reservations.TakeBackAsync(scope, counter.Key, stored), null);
     }
 }

@@ -36,7 +36,12 @@ internal sealed class RewriteProgress(GatewayServices core, DraftServices servic
     public async Task<GeoError?> ReportStageAsync(RequestState scope, RowCopy copy, string stage)
     {
         _reportedAt = null;
-        return Operation is null ? null : await ReportAsync(scope, copy, stage);
+        if (Operation is null)
+        {
+            return null;
+        }
+
+        return await ReportAsync(scope, copy, stage);
     }
 
     /// <summary>Records that the rows are copied, or why they are not.</summary>

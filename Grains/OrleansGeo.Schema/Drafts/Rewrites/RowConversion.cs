@@ -203,10 +203,16 @@ internal sealed class RowConversion
         return values;
     }
 
-    private static Datum ValueOf(ColumnSequence sequence, long number, string column) =>
-        sequence.ValueAfter(number) is >= long.MinValue and <= long.MaxValue and var value
-            ? Datum.FromInt64((long)value)
-            : throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column} has reached the end of its type");
+    private static Datum ValueOf(ColumnSequence sequence, long number, string column)
+    {
+        var value = sequence.ValueAfter(number);
+        if (value is < long.MinValue or > long.MaxValue)
+        {
+            throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column} has reached the end of its type");
+        }
+
+        return Datum.FromInt64((long)value);
+    }
 
     private bool IsHiddenKey(ColumnSpec column) => column is { Hidden: true, HasRandomUuid: true } && _to.Table.IsKey(column.Name);
 

@@ -101,8 +101,13 @@ internal sealed class RowCopy(GatewayServices core, DraftServices services, Cata
         {
             var span = rest.Intersect(new(Key.Min, Next));
             var page = await ReadPageAsync(scope, span, new(At, to));
-            Key[] keys = page.Error is not null ? [] : [.. page.Versions.Select(static version => version.Key).Distinct()];
-            var (rows, error) = page.Error is null ? await services.ReadAsync(scope, keys, readAt) : (null, page.Error);
+            if (page.Error is not null)
+            {
+                return (changed, page.Error);
+            }
+
+            Key[] keys = [.. page.Versions.Select(static version => version.Key).Distinct()];
+            var (rows, error) = await services.ReadAsync(scope, keys, readAt);
             if ((error ?? await use([.. keys.Select(key => rows![key]).Where(IsCopied)])) is { } failed)
             {
                 return (changed, failed);
@@ -118,7 +123,10 @@ internal sealed class RowCopy(GatewayServices core, DraftServices services, Cata
     {
         core.Host.TryObserve(window.UpTo);
         var (page, error) = await services.RepeatAsync(scope, async part =>
-            await _scans.ReadAsync(part, span, window) is var read ? (read, read.Error) : default);
+        {
+            var read = await _scans.ReadAsync(part, span, window);
+            return (read, read.Error);
+        });
         return page with { Error = error ?? draft.FindLoss() };
     }
 }

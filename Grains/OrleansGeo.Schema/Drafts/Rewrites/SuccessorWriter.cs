@@ -28,7 +28,17 @@ internal sealed class SuccessorWriter(
     /// <summary>Inserts rows. One that may have been added before gets the number that it had.</summary>
     public async Task<GeoError?> AddAsync(RequestState scope, IReadOnlyList<FoundValue> rows, bool mayBeKnown)
     {
-        var (known, error) = mayBeKnown ? await NumbersOfAsync(scope, rows) : (new long?[rows.Count], null);
+        long?[]? known;
+        GeoError? error = null;
+        if (mayBeKnown)
+        {
+            (known, error) = await NumbersOfAsync(scope, rows);
+        }
+        else
+        {
+            known = new long?[rows.Count];
+        }
+
         if (known is null)
         {
             return error;
@@ -113,8 +123,12 @@ internal sealed class SuccessorWriter(
 
     private async Task<GeoError?> FindRivalsAsync(RequestState scope, KeyWrite[] writes, HashSet<Key> taken)
     {
-        Key[] rivals = PlantedBug.Is(BugIgnoresRegions) ? []
-            : await core.Host.RunBesideAsync(() => writes.SelectMany(conversion.RivalsOf).ToArray());
+        Key[] rivals = [];
+        if (!PlantedBug.Is(BugIgnoresRegions))
+        {
+            rivals = await core.Host.RunBesideAsync(() => writes.SelectMany(conversion.RivalsOf).ToArray());
+        }
+
         var (found, error) = await ReadAsync(scope, rivals);
         taken.UnionWith(found?.Values.Where(static rival => rival.Value is not null).Select(static rival => rival.Key) ?? []);
         return error;

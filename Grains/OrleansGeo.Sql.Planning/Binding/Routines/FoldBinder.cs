@@ -32,9 +32,9 @@ internal static class FoldBinder
         var columns = types.Select(static (type, i) => new SqlColumn($"{i}", type, IsNullable: true)).ToList();
         var scope = SchemaExpressions.ScopeOfRow(table: "", columns, statement);
         var step = BindFunction(aggregate.Step, types.Length, scope);
-        return AreAlike(step.Type, types[0])
-            ? new(types, step, aggregate.Final is { } final ? BindFunction(final, 1, scope) : new ColumnRef(0, types[0]))
-            : throw new SqlException(SqlStates.DatatypeMismatch, $"SFUNC must return {types[0].Name}, the type of the state");
+        if (!AreAlike(step.Type, types[0]))
+            throw new SqlException(SqlStates.DatatypeMismatch, $"SFUNC must return {types[0].Name}, the type of the state");
+        return new(types, step, aggregate.Final is { } final ? BindFunction(final, 1, scope) : new ColumnRef(0, types[0]));
     }
 
     /// <summary>True if a value of one type can be a state of another without a cast.</summary>
@@ -51,11 +51,13 @@ internal static class FoldBinder
         if (RoutineBinder.TryResolve(syntax, scope, pinned) is not { } call)
         {
             var builtIn = scope.Resolver.Function(syntax.Name, ExpressionBinder.BindAll(syntax.Arguments, scope));
-            return builtIn is Call ? builtIn : throw SqlException.Unsupported($"the function {name} in an aggregate");
+            if (builtIn is not Call)
+                throw SqlException.Unsupported($"the function {name} in an aggregate");
+            return builtIn;
         }
 
-        return call.Target.Routine.Syntax is { ReturnsSet: false, Aggregate: null }
-            ? call with { Target = call.Target with { IsOfAggregate = true } }
-            : throw new SqlException(SqlStates.DatatypeMismatch, $"the function {name} of an aggregate must return one value for a row");
+        if (call.Target.Routine.Syntax is not { ReturnsSet: false, Aggregate: null })
+            throw new SqlException(SqlStates.DatatypeMismatch, $"the function {name} of an aggregate must return one value for a row");
+        return call with { Target = call.Target with { IsOfAggregate = true } };
     }
 }

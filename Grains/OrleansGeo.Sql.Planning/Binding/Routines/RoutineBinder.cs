@@ -42,8 +42,11 @@ internal static class RoutineBinder
     {
         try
         {
-            return TryResolve(syntax, scope) is not { } call ? null
-                : call.Target.State is null ? RowsOf(call) : throw AggregateBinder.NotAllowed(Clause.From, syntax.Offset);
+            if (TryResolve(syntax, scope) is not { } call)
+                return null;
+            if (call.Target.State is not null)
+                throw AggregateBinder.NotAllowed(Clause.From, syntax.Offset);
+            return RowsOf(call);
         }
         catch (SqlException error)
         {
@@ -99,8 +102,9 @@ internal static class RoutineBinder
         var visible = candidates.Where(one => RivalsOf(one)[0] == one);
         if (Overloads.Choose(call.Name, types, isOperator: false, visible).Routine is not RoutineCandidate chosen)
             return null;
-        return RivalsOf(chosen).Count == 1 ? chosen
-            : throw new SqlException(SqlStates.AmbiguousFunction, $"function {call.RoutineName} with these arguments is not unique");
+        if (RivalsOf(chosen).Count != 1)
+            throw new SqlException(SqlStates.AmbiguousFunction, $"function {call.RoutineName} with these arguments is not unique");
+        return chosen;
     }
 
     private static RoutineCall Build(RoutineCandidate chosen, PolymorphicBinding binding, Expression[] arguments, Scope scope)
@@ -156,8 +160,8 @@ internal static class RoutineBinder
     private static SqlValue As(RecordShape listed, SqlValue row)
     {
         var record = RecordValue.Of(row);
-        return record.Shape.Fields.Select(static one => one.Type.Plain).SequenceEqual(listed.Fields.Select(static one => one.Type.Plain))
-            ? RecordValue.Create(listed, record.Values)
-            : throw new SqlException(SqlStates.DatatypeMismatch, "the rows of the function do not have the types of the list");
+        if (!record.Shape.Fields.Select(static one => one.Type.Plain).SequenceEqual(listed.Fields.Select(static one => one.Type.Plain)))
+            throw new SqlException(SqlStates.DatatypeMismatch, "the rows of the function do not have the types of the list");
+        return RecordValue.Create(listed, record.Values);
     }
 }

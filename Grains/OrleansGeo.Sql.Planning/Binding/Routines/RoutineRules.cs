@@ -27,8 +27,9 @@ internal static class RoutineRules
         var scope = Scope.Outermost(new(catalog, [], context)) with { Clause = new("DEFAULT expressions") };
         foreach (var (parameter, type) in routine.Parameters.Zip(types).Where(static one => one.First.Default is not null))
         {
-            _ = !DeclaredTypes.IsPolymorphic(type) ? ExpressionBinder.BindAs(parameter.Default!, scope, type, "DEFAULT")
-                : throw SqlException.Unsupported("a default of a polymorphic parameter");
+            if (DeclaredTypes.IsPolymorphic(type))
+                throw SqlException.Unsupported("a default of a polymorphic parameter");
+            ExpressionBinder.BindAs(parameter.Default!, scope, type, "DEFAULT");
         }
 
         return routine;

@@ -18,13 +18,17 @@ internal static class VariableBinder
         var exists = parameter.Type != VariableNames.MissingField && parameter.Type != VariableNames.Unassigned;
         if ((variables.Conflict != VariableConflict.UseVariable || !exists) && NameResolution.Exists(name, scope))
         {
-            return variables.Conflict == VariableConflict.UseColumn || !exists ? null : throw new SqlException(
+            if (variables.Conflict == VariableConflict.UseColumn || !exists)
+                return null;
+            throw new SqlException(
                 SqlStates.AmbiguousColumn,
                 $"column reference \"{string.Join('.', parts)}\" is ambiguous: it can mean a variable or a column", name.Offset);
         }
 
         scope.Statement.ResolvedNames[name.Offset] = name.Name.Text;
-        return exists ? parameter : throw NoField(name.Qualifier[^1].Text, name.Name.Text, parameter.Type);
+        if (!exists)
+            throw NoField(name.Qualifier[^1].Text, name.Name.Text, parameter.Type);
+        return parameter;
     }
 
     /// <summary>Does the same for the name before a star.</summary>

@@ -79,8 +79,12 @@ internal sealed class ViewRecorder(string query)
 
     /// <summary>Removes the schema before the table of a column.</summary>
     /// <param name="isNeeded">True if the name of the table alone means another one.</param>
-    public void NoteSchema(ImmutableArray<Identifier> qualifier, bool isNeeded) => _edits[IndexOf[qualifier[0].Offset]] =
-        isNeeded ? throw SameNames(qualifier[0].Offset) : (IndexOf[qualifier[^1].Offset], Identifiers.Quote(qualifier[^1].Text), null);
+    public void NoteSchema(ImmutableArray<Identifier> qualifier, bool isNeeded)
+    {
+        if (isNeeded)
+            throw SameNames(qualifier[0].Offset);
+        _edits[IndexOf[qualifier[0].Offset]] = (IndexOf[qualifier[^1].Offset], Identifiers.Quote(qualifier[^1].Text), null);
+    }
 
     /// <summary>Notes a star that stands for some columns of some relations.</summary>
     public void NoteStar(StarSyntax star, IEnumerable<NamedValue> columns, ImmutableArray<Relation> relations)

@@ -13,8 +13,12 @@ internal sealed class WritableView
 {
     private static readonly ScalarFunction s_check = new(
         "check_option", [SqlType.Boolean, SqlType.Text], SqlType.Boolean, FunctionTraits.Volatile | FunctionTraits.AcceptsNulls,
-        _ => call => call[0].IsTrue ? call[0]
-            : throw new SqlException(SqlStates.CheckOptionViolation, $"new row violates check option for view \"{call[1].AsText}\""));
+        _ => call =>
+        {
+            if (!call[0].IsTrue)
+                throw new SqlException(SqlStates.CheckOptionViolation, $"new row violates check option for view \"{call[1].AsText}\"");
+            return call[0];
+        });
 
     private readonly SqlTable _view;
     private readonly SelectSyntax _select;
@@ -128,9 +132,18 @@ internal sealed class WritableView
             && scope.Level is { Aggregates.Count: 0, WindowCalls.Count: 0, SetFunctions.Count: 0 };
     }
 
-    private int RequireStored(int column, int offset) => Positions[column] >= 0 ? Positions[column] : throw new SqlException(
-        SqlStates.FeatureNotSupported,
-        $"cannot write column \"{_view.Columns[column].Name}\" of view \"{_view.LocalName}\", because the view computes it", offset);
+    private int RequireStored(int column, int offset)
+    {
+        if (Positions[column] < 0)
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"cannot write column \"{_view.Columns[column].Name}\" of view \"{_view.LocalName}\", because the view computes it",
+                offset);
+        }
+
+        return Positions[column];
+    }
 
     private Relation AsInput(ImmutableArray<NamedValue> columns) => FromBinder.Rename(_source.LocalName, columns, _select.From!.Alias);
 

@@ -134,8 +134,13 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         var found = target.UniqueKeys
             .Where(key => parts.SetEquals(key.Columns.Select(part => NormalForms.OfDefinition(In(row, part.ValueIn(target.Table))))))
             .Where(key => key.Predicate is null || known.Proves(In(row, key.Predicate))).ToList();
-        return found.Count > 0 ? WithoutCovered(found) : throw new SqlException(
-            SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset);
+        if (found.Count == 0)
+        {
+            throw new SqlException(
+                SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset);
+        }
+
+        return WithoutCovered(found);
     }
 
     private static List<SqlIndex> WithoutCovered(List<SqlIndex> keys)

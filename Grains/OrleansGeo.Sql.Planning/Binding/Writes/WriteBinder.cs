@@ -110,10 +110,16 @@ internal static class WriteBinder
             {
                 var schema = new Identifier(QualifiedNames.SchemaOf(child), IsQuoted: true, syntax.Offset);
                 var name = new TableSyntax(schema, schema with { Text = QualifiedNames.LocalOf(child) }, syntax.Offset);
-                targets.Add(syntax.Cascades ? new(name, scope) : throw new SqlException(
-                    SqlStates.FeatureNotSupported,
-                    $"cannot truncate \"{targets[i].Table.Name}\", to which \"{child}\" refers; truncate both, or use TRUNCATE … CASCADE",
-                    syntax.Offset));
+                if (!syntax.Cascades)
+                {
+                    throw new SqlException(
+                        SqlStates.FeatureNotSupported,
+                        $"cannot truncate \"{targets[i].Table.Name}\", to which \"{child}\" refers; "
+                            + $"truncate both, or use TRUNCATE … CASCADE",
+                        syntax.Offset);
+                }
+
+                targets.Add(new(name, scope));
                 BindingBudget.CheckTables(targets.Count, "TRUNCATE", syntax.Offset);
             }
         }

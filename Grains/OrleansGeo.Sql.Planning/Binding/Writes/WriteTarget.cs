@@ -55,16 +55,26 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
     {
         var found = NameMatch.FindBest(name, match => table.Columns.Index()
             .Where(column => match.Accepts(name.Text, column.Item.Name, column.Item.IsImplicit)));
-        return found is [var single] ? single.Index : throw new SqlException(
-            SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.LocalName}\" does not exist", name.Offset);
+        if (found is not [var single])
+        {
+            throw new SqlException(
+                SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.LocalName}\" does not exist", name.Offset);
+        }
+
+        return single.Index;
     }
 
     public int FindColumn(TargetSyntax target)
     {
         scope.Budget.SpendOnSearch(Table.Columns.Length, target.Name.Offset);
         var column = View?.FindColumn(target.Name) ?? FindColumn(Table, target.Name);
-        return !target.HasField ? column : throw new SqlException(
-            SqlStates.DatatypeMismatch, $"column \"{target.Name.Text}\" is not of a composite type", target.Name.Offset);
+        if (target.HasField)
+        {
+            throw new SqlException(
+                SqlStates.DatatypeMismatch, $"column \"{target.Name.Text}\" is not of a composite type", target.Name.Offset);
+        }
+
+        return column;
     }
 
     /// <summary>Returns a new read of the table, and its row.</summary>

@@ -32,11 +32,13 @@ internal static class AccessParser
         {
             if (tokens.Accept("in", "schema"))
                 statement = statement with { Schemas = statement.Schemas.AddRange(ParseNames(tokens)) };
+            else if (tokens.Accept("for", "role") || tokens.Accept("for", "user"))
+                tokens.TakeList(ParseRole);
             else
-                _ = tokens.Accept("for", "role") || tokens.Accept("for", "user") ? tokens.TakeList(ParseRole) : throw tokens.Unexpected();
+                throw tokens.Unexpected();
         }
 
-        var isGrant = tokens.Current.Word is "grant" or "revoke" ? tokens.Take().Is("grant") : throw tokens.Unexpected();
+        var isGrant = tokens.TakeOneOf("grant", "revoke") == "grant";
         _ = !isGrant && tokens.Accept("grant", "option", "for");
         var privileges = tokens.TakeList(ParsePrivilege);
         tokens.Expect("on");
@@ -65,7 +67,9 @@ internal static class AccessParser
             "index" => statement with { Relations = [DefinitionParser.ParseName(tokens)], Kind = AccessKind.Index },
             _ => statement with { Relations = [DefinitionParser.ParseName(tokens)], Kind = AccessKind.Sequence },
         };
-        return AcceptOwner(tokens) ? statement : throw tokens.Unexpected();
+        if (!AcceptOwner(tokens))
+            throw tokens.Unexpected();
+        return statement;
     }
 
     /// <summary>Takes OWNER TO with its role, if that comes next.</summary>

@@ -83,9 +83,9 @@ internal static class AlterTableParser
         if (tokens.At("set", "(") || tokens.At("reset", "("))
         {
             tokens.Take();
-            return StorageParameterParser.ParseOfTable(tokens) is [{ Name: var name }, ..]
-                ? throw SqlException.Unsupported($"changing the parameter {name.Text} in SQL", name.Offset)
-                : new TableAction.WithoutEffect();
+            if (StorageParameterParser.ParseOfTable(tokens) is [{ Name: var name }, ..])
+                throw SqlException.Unsupported($"changing the parameter {name.Text} in SQL", name.Offset);
+            return new TableAction.WithoutEffect();
         }
         throw tokens.Current.Word is "set" or "enable" or "disable" or "force" or "no" or "inherit" or "of"
             or "not" or "attach" or "detach" or "options" or "configure"
@@ -141,18 +141,26 @@ internal static class AlterTableParser
         }
         if (tokens.At("restart") || tokens.At("set", "generated"))
             return ParseIdentityChange(tokens, column);
-        return tokens.Accept("set", "default")
-                ? new TableAction.SetDefault(column, ColumnParser.ParseWritten(tokens, ExpressionParser.Parse))
-            : tokens.Accept("drop", "default") ? new TableAction.SetDefault(column, null)
-            : tokens.Accept("set", "not", "null") ? new TableAction.SetNullable(column, IsNullable: false)
-            : tokens.Accept("drop", "not", "null") ? new TableAction.SetNullable(column, IsNullable: true)
-            : tokens.Accept("set", "not", "visible") ? new TableAction.SetHidden(column, IsHidden: true)
-            : tokens.Accept("set", "visible") ? new TableAction.SetHidden(column, IsHidden: false)
-            : tokens.Accept("add") ? new TableAction.AddIdentity(column, ColumnParser.ParseIdentity(tokens))
-            : tokens.Accept("drop", "identity") ? new TableAction.DropIdentity(column, tokens.Accept("if", "exists"))
-            : tokens.Accept("drop", "expression") ? new TableAction.DropExpression(column, tokens.Accept("if", "exists"))
-            : throw (tokens.Current.Word is "set" or "reset" or "options" && !tokens.At("set", "not")
-                ? Unsupported("ALTER COLUMN", tokens) : tokens.Unexpected());
+        if (tokens.Accept("set", "default"))
+            return new TableAction.SetDefault(column, ColumnParser.ParseWritten(tokens, ExpressionParser.Parse));
+        if (tokens.Accept("drop", "default"))
+            return new TableAction.SetDefault(column, null);
+        if (tokens.Accept("set", "not", "null"))
+            return new TableAction.SetNullable(column, IsNullable: false);
+        if (tokens.Accept("drop", "not", "null"))
+            return new TableAction.SetNullable(column, IsNullable: true);
+        if (tokens.Accept("set", "not", "visible"))
+            return new TableAction.SetHidden(column, IsHidden: true);
+        if (tokens.Accept("set", "visible"))
+            return new TableAction.SetHidden(column, IsHidden: false);
+        if (tokens.Accept("add"))
+            return new TableAction.AddIdentity(column, ColumnParser.ParseIdentity(tokens));
+        if (tokens.Accept("drop", "identity"))
+            return new TableAction.DropIdentity(column, tokens.Accept("if", "exists"));
+        if (tokens.Accept("drop", "expression"))
+            return new TableAction.DropExpression(column, tokens.Accept("if", "exists"));
+        throw tokens.Current.Word is "set" or "reset" or "options" && !tokens.At("set", "not")
+            ? Unsupported("ALTER COLUMN", tokens) : tokens.Unexpected();
     }
 
     private static TableAction ParseIdentityChange(TokenCursor tokens, Identifier column)
@@ -168,8 +176,9 @@ internal static class AlterTableParser
             tokens.Expect("set", "generated");
             action = new TableAction.SetGenerated(column, ColumnParser.ParseAlways(tokens));
         }
-        return tokens.Current.Word is "set" or "restart"
-            ? throw SqlException.Unsupported("more than one change of an identity in one ALTER COLUMN", tokens.Offset) : action;
+        if (tokens.Current.Word is "set" or "restart")
+            throw SqlException.Unsupported("more than one change of an identity in one ALTER COLUMN", tokens.Offset);
+        return action;
     }
 
     private static SqlException Unsupported(string statement, TokenCursor tokens) =>

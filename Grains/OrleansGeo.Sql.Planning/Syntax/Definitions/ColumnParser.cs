@@ -25,8 +25,10 @@ internal static class ColumnParser
                 constraints.Add(constraint);
             else if (TryParseProperty(tokens, column) is { } changed)
                 column = changed;
+            else if (name is null)
+                return column;
             else
-                return name is null ? column : throw tokens.Unexpected();
+                throw tokens.Unexpected();
         }
     }
 
@@ -80,13 +82,18 @@ internal static class ColumnParser
             var isNullable = !tokens.Accept("not");
             tokens.Take();
             _ = !isNullable && tokens.Accept("no", "inherit");
-            return column.IsNullable == !isNullable
-                ? throw Conflict("conflicting NULL/NOT NULL declarations") : column with { IsNullable = isNullable };
+            if (column.IsNullable == !isNullable)
+                throw Conflict("conflicting NULL/NOT NULL declarations");
+            return column with { IsNullable = isNullable };
         }
         if (tokens.Accept("not", "visible"))
             return column with { IsHidden = true };
         if (CollationParser.TryParseClause(tokens) is { } collation)
-            return column.Collation is null ? column with { Collation = collation } : throw Conflict("multiple COLLATE clauses");
+        {
+            if (column.Collation is not null)
+                throw Conflict("multiple COLLATE clauses");
+            return column with { Collation = collation };
+        }
         if (tokens.Current.Word is not ("default" or "generated" or "as"))
             return null;
         if (column is not { Default: null, Identity: null, Computed: null })
@@ -110,22 +117,31 @@ internal static class ColumnParser
             return identity with { Name = DefinitionParser.ParseName(tokens) };
         if (tokens.Current.Word is "cycle" or "restart" or "owned" or "logged" or "unlogged")
             throw SqlException.Unsupported($"the option {tokens.Current.Text.ToUpperInvariant()} of an identity column", tokens.Offset);
-        return tokens.Accept("start", "with") || tokens.Accept("start") ? identity with { Start = ParseInteger(tokens) }
-            : tokens.Accept("increment", "by") || tokens.Accept("increment") ? identity with { Increment = ParseInteger(tokens) }
-            : tokens.Accept("cache") ? identity with { Cache = ParseInteger(tokens) }
-            : tokens.Accept("minvalue") ? identity with { Min = ParseInteger(tokens) }
-            : tokens.Accept("maxvalue") ? identity with { Max = ParseInteger(tokens) }
-            : throw tokens.Unexpected();
+        if (tokens.Accept("start", "with") || tokens.Accept("start"))
+            return identity with { Start = ParseInteger(tokens) };
+        if (tokens.Accept("increment", "by") || tokens.Accept("increment"))
+            return identity with { Increment = ParseInteger(tokens) };
+        if (tokens.Accept("cache"))
+            return identity with { Cache = ParseInteger(tokens) };
+        if (tokens.Accept("minvalue"))
+            return identity with { Min = ParseInteger(tokens) };
+        if (tokens.Accept("maxvalue"))
+            return identity with { Max = ParseInteger(tokens) };
+        throw tokens.Unexpected();
     }
 
     public static long ParseInteger(TokenCursor tokens)
     {
         var offset = tokens.Offset;
         var sign = !tokens.Accept("+") && tokens.Accept("-") ? "-" : "";
-        var digits = tokens.Current.Kind == TokenKind.Number ? tokens.Take().Text : throw tokens.Unexpected();
-        return long.TryParse(sign + digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value
-            : throw new SqlException(
+        var digits = tokens.Take(TokenKind.Number).Text;
+        if (!long.TryParse(sign + digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value))
+        {
+            throw new SqlException(
                 digits.All(char.IsAsciiDigit) ? SqlStates.NumericOutOfRange : SqlStates.InvalidTextRepresentation,
                 "an option of a sequence must be a bigint", offset);
+        }
+
+        return value;
     }
 }

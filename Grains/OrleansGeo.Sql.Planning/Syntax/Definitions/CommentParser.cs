@@ -6,7 +6,7 @@ internal static class CommentParser
     public static CommentStatement Parse(TokenCursor tokens, int start)
     {
         tokens.Expect("on");
-        var kind = tokens.Current.Kind == TokenKind.Word ? tokens.Take().Text : throw tokens.Unexpected();
+        var kind = tokens.Take(TokenKind.Word).Text;
         var statement = kind switch
         {
             "schema" => new(CommentSubject.Schema, Unqualified(tokens.TakeName()), null, null),
@@ -25,7 +25,7 @@ internal static class CommentParser
     public static string? ParseText(TokenCursor tokens)
     {
         tokens.Expect("is");
-        var text = tokens.Accept("null") ? "" : tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : throw tokens.Unexpected();
+        var text = tokens.Accept("null") ? "" : tokens.Take(TokenKind.String).Text;
         return text.Length == 0 ? null : text;
     }
 
@@ -49,8 +49,8 @@ internal static class CommentParser
     {
         var name = tokens.TakeName();
         tokens.Expect("on");
-        return tokens.At("domain") && !tokens.Peek(1).Is("is") && !tokens.Peek(1).Is(".")
-            ? throw SqlException.Unsupported("a comment on a constraint of a domain", tokens.Offset)
-            : new(CommentSubject.Constraint, DefinitionParser.ParseName(tokens), name, null);
+        if (tokens.At("domain") && !tokens.Peek(1).Is("is") && !tokens.Peek(1).Is("."))
+            throw SqlException.Unsupported("a comment on a constraint of a domain", tokens.Offset);
+        return new(CommentSubject.Constraint, DefinitionParser.ParseName(tokens), name, null);
     }
 }

@@ -42,8 +42,9 @@ internal static class DatabaseParser
     {
         var offset = tokens.Offset;
         var region = tokens.Current.Kind == TokenKind.String ? new(tokens.Take().Text, IsQuoted: true, offset) : tokens.TakeName();
-        return !tokens.At("-") ? region
-            : throw new SqlException(SqlStates.SyntaxError, "a region with a hyphen needs quotes, as in \"us-east1\"", offset);
+        if (tokens.At("-"))
+            throw new SqlException(SqlStates.SyntaxError, "a region with a hyphen needs quotes, as in \"us-east1\"", offset);
+        return region;
     }
 
     /// <summary>Parses the goal after SURVIVE, and tells whether it is the failure of a region.</summary>

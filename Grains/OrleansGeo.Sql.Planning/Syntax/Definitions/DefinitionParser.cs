@@ -66,8 +66,12 @@ internal static class DefinitionParser
     /// <summary>Takes CASCADE or RESTRICT. Returns true for CASCADE.</summary>
     public static bool ParseCascade(TokenCursor tokens) => !tokens.Accept("restrict") && tokens.Accept("cascade");
 
-    private static TableSyntax WithoutDatabase(TableSyntax name) =>
-        name.Database is null ? name : throw SqlException.Unsupported("a name with a database", name.Offset);
+    private static TableSyntax WithoutDatabase(TableSyntax name)
+    {
+        if (name.Database is not null)
+            throw SqlException.Unsupported("a name with a database", name.Offset);
+        return name;
+    }
 
     private static DropTableStatement ParseDropTable(TokenCursor tokens)
     {
@@ -93,10 +97,15 @@ internal static class DefinitionParser
             return new(ShowSubject.ClusterRegions);
         if (tokens.At("regions", "from", "all"))
             throw SqlException.Unsupported("SHOW REGIONS FROM ALL DATABASES", start);
-        var subject = tokens.Accept("regions") ? tokens.At("from") ? ShowSubject.DatabaseRegions : ShowSubject.Regions
-            : tokens.Accept("super", "regions") ? ShowSubject.SuperRegions
-            : tokens.Accept("survival", "goal") ? ShowSubject.SurvivalGoal
-            : throw SqlException.Unsupported($"SHOW {tokens.TakeLabel().Text}", start);
+        ShowSubject subject;
+        if (tokens.Accept("regions"))
+            subject = tokens.At("from") ? ShowSubject.DatabaseRegions : ShowSubject.Regions;
+        else if (tokens.Accept("super", "regions"))
+            subject = ShowSubject.SuperRegions;
+        else if (tokens.Accept("survival", "goal"))
+            subject = ShowSubject.SurvivalGoal;
+        else
+            throw SqlException.Unsupported($"SHOW {tokens.TakeLabel().Text}", start);
         if (!tokens.Accept("from"))
             return new(subject);
         tokens.Expect("database");
@@ -135,10 +144,11 @@ internal static class DefinitionParser
         var name = tokens.TakeLabel();
         if (!tokens.At(",") && !tokens.At(")"))
             tokens.Take();
-        return name.Text is "verbose" or "skip_locked" || (isVacuum && name.Text is "full" or "freeze" or "analyze" or "analyse"
-            or "disable_page_skipping" or "index_cleanup" or "process_toast" or "truncate" or "parallel")
-            ? name.Text
-            : throw new SqlException(SqlStates.SyntaxError, $"unrecognized option \"{name.Text}\"", name.Offset);
+        var isKnown = name.Text is "verbose" or "skip_locked" || (isVacuum && name.Text is "full" or "freeze" or "analyze" or "analyse"
+            or "disable_page_skipping" or "index_cleanup" or "process_toast" or "truncate" or "parallel");
+        if (!isKnown)
+            throw new SqlException(SqlStates.SyntaxError, $"unrecognized option \"{name.Text}\"", name.Offset);
+        return name.Text;
     }
 
     private static SqlException RefuseOtherObject(TokenCursor tokens, Token verb)

@@ -13,7 +13,7 @@ internal sealed record DoStatement(string Code, int CodeOffset) : DefinitionStat
     public static DoStatement Parse(TokenCursor tokens)
     {
         var hasLanguage = AcceptLanguage(tokens);
-        var code = tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
+        var code = tokens.Take(TokenKind.String);
         _ = hasLanguage || AcceptLanguage(tokens);
         return new(code.Text, code.ContentOffset);
     }
@@ -23,6 +23,8 @@ internal sealed record DoStatement(string Code, int CodeOffset) : DefinitionStat
         if (!tokens.Accept("language"))
             return false;
         var name = tokens.Take();
-        return name.Text == "plpgsql" ? true : throw SqlException.Unsupported("DO with another language than plpgsql", name.Offset);
+        if (name.Text != "plpgsql")
+            throw SqlException.Unsupported("DO with another language than plpgsql", name.Offset);
+        return true;
     }
 }

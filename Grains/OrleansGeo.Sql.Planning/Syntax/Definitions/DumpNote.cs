@@ -27,7 +27,8 @@ internal sealed record DumpNote(bool IsHidden, TableClauses? Table)
         if (outer.FindNote() is not { } tokens)
             return null;
         var note = new DumpNote(tokens.Accept("not", "visible"), tokens.Accept("table") ? CreateTableParser.ParseClauses(tokens) : null);
-        return tokens.Current.Kind == TokenKind.End ? note : throw tokens.Unexpected();
+        tokens.ExpectEnd();
+        return note;
     }
 }
 

@@ -27,17 +27,21 @@ internal static class ExtensionParser
         var names = tokens.TakeList(static t => t.TakeName());
         tokens.Refuse("DROP EXTENSION with CASCADE", "cascade");
         tokens.Accept("restrict");
-        return new("DROP EXTENSION", [.. names.Select(name => BuiltInExtension.Find(name.Text) is not null
-            ? $"{name.Text} is built in, so it stays"
-            : ifExists ? $"{Missing(name).Message}, skipping" : throw Missing(name))]);
+        return new("DROP EXTENSION", [.. names.Select(name => BuiltInExtension.Find(name.Text) switch
+        {
+            not null => $"{name.Text} is built in, so it stays",
+            null when ifExists => $"{Missing(name).Message}, skipping",
+            null => throw Missing(name),
+        })]);
     }
 
     public static ExtensionStatement ParseComment(TokenCursor tokens)
     {
         var name = tokens.TakeName();
         CommentParser.ParseText(tokens);
-        return BuiltInExtension.Find(name.Text) is null ? throw Missing(name)
-            : new("COMMENT", [$"{name.Text} is built in, so it keeps no comment"]);
+        if (BuiltInExtension.Find(name.Text) is null)
+            throw Missing(name);
+        return new("COMMENT", [$"{name.Text} is built in, so it keeps no comment"]);
     }
 
     private static SqlException Missing(Identifier name) =>

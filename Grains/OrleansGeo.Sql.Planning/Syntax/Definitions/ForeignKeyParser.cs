@@ -41,8 +41,12 @@ internal static class ForeignKeyParser
         while (true)
         {
             var offset = tokens.Offset;
-            bool Set(bool? earlier, bool value) => earlier is null || (mayRepeat && earlier == value) ? value
-                : throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant constraint properties", offset);
+            bool Set(bool? earlier, bool value)
+            {
+                if (earlier is not null && (!mayRepeat || earlier != value))
+                    throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant constraint properties", offset);
+                return value;
+            }
             if (!mayBeUntested)
                 tokens.Refuse("NOT VALID", "not", "valid");
             if (tokens.Accept("not", "valid"))
@@ -83,10 +87,14 @@ internal static class ForeignKeyParser
             return null;
         tokens.Refuse("SET DEFAULT as the action of a foreign key", "set", "default");
         tokens.Refuse("SET NULL with a list of columns", "set", "null", "(");
-        return tokens.Accept("no", "action") ? ReferentialAction.NoAction
-            : tokens.Accept("restrict") ? ReferentialAction.Restrict
-            : tokens.Accept("cascade") ? ReferentialAction.Cascade
-            : tokens.Accept("set", "null") ? ReferentialAction.SetNull
-            : throw tokens.Unexpected();
+        if (tokens.Accept("no", "action"))
+            return ReferentialAction.NoAction;
+        if (tokens.Accept("restrict"))
+            return ReferentialAction.Restrict;
+        if (tokens.Accept("cascade"))
+            return ReferentialAction.Cascade;
+        if (tokens.Accept("set", "null"))
+            return ReferentialAction.SetNull;
+        throw tokens.Unexpected();
     }
 }

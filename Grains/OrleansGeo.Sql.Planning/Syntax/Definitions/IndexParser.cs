@@ -55,9 +55,12 @@ internal static class IndexParser
     public static ImmutableArray<Identifier> ParseIncluded(TokenCursor tokens) =>
         tokens.Accept("include") || tokens.Accept("storing") ? DefinitionParser.ParseNames(tokens) : [];
 
-    private static IndexSyntax AsHash(IndexSyntax index) =>
-        index is { Form: IndexForm.Index, Columns: [{ IsDescending: false, HasNullsFirst: false }], Included.IsEmpty: true } ? index
-        : throw SqlException.Unsupported("a hash index that is unique, or has an order or several columns,", index.Offset);
+    private static IndexSyntax AsHash(IndexSyntax index)
+    {
+        if (index is not { Form: IndexForm.Index, Columns: [{ IsDescending: false, HasNullsFirst: false }], Included.IsEmpty: true })
+            throw SqlException.Unsupported("a hash index that is unique, or has an order or several columns,", index.Offset);
+        return index;
+    }
 
     private static IndexForm ParseForm(TokenCursor tokens)
     {

@@ -50,11 +50,18 @@ internal static class PersistenceParser
         };
     }
 
-    public static CommitAction? TryParseOnCommit(TokenCursor tokens) => !tokens.Accept("on", "commit") ? null
-        : tokens.Accept("preserve", "rows") ? CommitAction.PreserveRows
-        : tokens.Accept("delete", "rows") ? CommitAction.DeleteRows
-        : tokens.Accept("drop") ? CommitAction.Drop
-        : throw tokens.Unexpected();
+    public static CommitAction? TryParseOnCommit(TokenCursor tokens)
+    {
+        if (!tokens.Accept("on", "commit"))
+            return null;
+        if (tokens.Accept("preserve", "rows"))
+            return CommitAction.PreserveRows;
+        if (tokens.Accept("delete", "rows"))
+            return CommitAction.DeleteRows;
+        if (tokens.Accept("drop"))
+            return CommitAction.Drop;
+        throw tokens.Unexpected();
+    }
 
     private static int LengthAt(TokenCursor tokens) => tokens.Current.Word switch
     {

@@ -10,8 +10,9 @@ internal static class SchemaParser
         var isCaller = !tokens.Accept("authorization")
             || tokens.Accept("current_user") || tokens.Accept("current_role") || tokens.Accept("session_user");
         Identifier? owner = isCaller ? null : tokens.TakeName();
-        return tokens.Current.Word is "create" or "grant"
-            ? throw SqlException.Unsupported("a statement within CREATE SCHEMA", tokens.Offset) : new(name, ifNotExists, owner);
+        if (tokens.Current.Word is "create" or "grant")
+            throw SqlException.Unsupported("a statement within CREATE SCHEMA", tokens.Offset);
+        return new(name, ifNotExists, owner);
     }
 
     public static RenameSchemaStatement ParseAlter(TokenCursor tokens)

@@ -16,11 +16,15 @@ internal static class SequenceParser
             return new DropSequenceStatement(tokens.TakeList(DefinitionParser.ParseName), isExcused, DefinitionParser.ParseCascade(tokens));
         var name = DefinitionParser.ParseName(tokens);
         var alter = new AlterSequenceStatement(name, isExcused, new());
-        return tokens.Accept("rename", "to") ? alter with { NewName = tokens.TakeName() }
-            : tokens.Accept("set", "schema") ? alter with { NewSchema = tokens.TakeName() }
-            : tokens.Accept("set", "logged") || tokens.Accept("set", "unlogged") ? alter
-            : AtOption(tokens) ? alter with { Options = ParseOptions(tokens) }
-            : throw tokens.Unexpected();
+        if (tokens.Accept("rename", "to"))
+            return alter with { NewName = tokens.TakeName() };
+        if (tokens.Accept("set", "schema"))
+            return alter with { NewSchema = tokens.TakeName() };
+        if (tokens.Accept("set", "logged") || tokens.Accept("set", "unlogged"))
+            return alter;
+        if (AtOption(tokens))
+            return alter with { Options = ParseOptions(tokens) };
+        throw tokens.Unexpected();
     }
 
     private static bool AtOption(TokenCursor tokens) => tokens.Current.Word
@@ -42,19 +46,31 @@ internal static class SequenceParser
     {
         long Number() => ColumnParser.ParseInteger(tokens);
         bool HasNumber() => tokens.Accept("with") || tokens.At("-") || tokens.At("+") || tokens.Current.Kind == TokenKind.Number;
-        return tokens.Accept("as") ? options with { Type = TypeParser.Parse(tokens) }
-            : tokens.Accept("increment", "by") || tokens.Accept("increment") ? options with { Increment = Number() }
-            : tokens.Accept("minvalue") ? options with { Min = new(Number()) }
-            : tokens.Accept("maxvalue") ? options with { Max = new(Number()) }
-            : tokens.Accept("no", "minvalue") ? options with { Min = new(Value: null) }
-            : tokens.Accept("no", "maxvalue") ? options with { Max = new(Value: null) }
-            : tokens.Accept("start", "with") || tokens.Accept("start") ? options with { Start = Number() }
-            : tokens.Accept("restart") ? options with { Restart = new(HasNumber() ? Number() : null) }
-            : tokens.Accept("cache") ? options with { Cache = Number() }
-            : tokens.Accept("cycle") ? options with { Cycles = true }
-            : tokens.Accept("no", "cycle") ? options with { Cycles = false }
-            : tokens.Accept("owned", "by") ? options with { Owner = ParseOwner(tokens) }
-            : throw tokens.Unexpected();
+        if (tokens.Accept("as"))
+            return options with { Type = TypeParser.Parse(tokens) };
+        if (tokens.Accept("increment", "by") || tokens.Accept("increment"))
+            return options with { Increment = Number() };
+        if (tokens.Accept("minvalue"))
+            return options with { Min = new(Number()) };
+        if (tokens.Accept("maxvalue"))
+            return options with { Max = new(Number()) };
+        if (tokens.Accept("no", "minvalue"))
+            return options with { Min = new(Value: null) };
+        if (tokens.Accept("no", "maxvalue"))
+            return options with { Max = new(Value: null) };
+        if (tokens.Accept("start", "with") || tokens.Accept("start"))
+            return options with { Start = Number() };
+        if (tokens.Accept("restart"))
+            return options with { Restart = new(HasNumber() ? Number() : null) };
+        if (tokens.Accept("cache"))
+            return options with { Cache = Number() };
+        if (tokens.Accept("cycle"))
+            return options with { Cycles = true };
+        if (tokens.Accept("no", "cycle"))
+            return options with { Cycles = false };
+        if (tokens.Accept("owned", "by"))
+            return options with { Owner = ParseOwner(tokens) };
+        throw tokens.Unexpected();
     }
 
     private static SequenceOwner ParseOwner(TokenCursor tokens)

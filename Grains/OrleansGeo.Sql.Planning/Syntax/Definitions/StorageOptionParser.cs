@@ -12,7 +12,11 @@ internal static class StorageOptionParser
         if (tokens.Accept("cluster", "on") || tokens.Accept("replica", "identity", "using", "index"))
             return new() { Index = tokens.TakeName() };
         if (tokens.Accept("replica", "identity"))
-            return tokens.Accept("default") || tokens.Accept("full") || tokens.Accept("nothing") ? new() : throw tokens.Unexpected();
+        {
+            if (!tokens.Accept("default") && !tokens.Accept("full"))
+                tokens.Expect("nothing");
+            return new();
+        }
         return tokens.Accept("set", "logged") || tokens.Accept("set", "unlogged") || tokens.Accept("set", "without", "cluster")
             || tokens.Accept("set", "without", "oids") || tokens.Accept("set", "tablespace", "pg_default")
             || tokens.Accept("set", "access", "method", "heap") ? new() : null;

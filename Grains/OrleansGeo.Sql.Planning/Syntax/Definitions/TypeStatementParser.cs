@@ -38,14 +38,17 @@ internal static class TypeStatementParser
     public static ImmutableArray<string> ParseLabels(TokenCursor tokens) =>
         tokens.Accept("(", ")") ? [] : tokens.TakeListInParentheses(ParseLabel);
 
-    public static string ParseString(TokenCursor tokens) =>
-        tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : throw tokens.Unexpected();
-
     private static string ParseLabel(TokenCursor tokens)
     {
-        var (offset, label) = (tokens.Offset, ParseString(tokens));
-        return DatumText.IsWellFormed(label) && NameLength.Of(label) <= NameLength.BytesMax ? label : throw new SqlException(
-            SqlStates.InvalidName, $"invalid enum label \"{ValueLimits.Excerpt(label)}\": it can have {NameLength.BytesMax} bytes", offset);
+        var (offset, label) = (tokens.Offset, tokens.Take(TokenKind.String).Text);
+        if (!DatumText.IsWellFormed(label) || NameLength.Of(label) > NameLength.BytesMax)
+        {
+            throw new SqlException(
+                SqlStates.InvalidName, $"invalid enum label \"{ValueLimits.Excerpt(label)}\": it can have {NameLength.BytesMax} bytes",
+                offset);
+        }
+
+        return label;
     }
 
     private static CreateDomainStatement ParseDomain(TokenCursor tokens, TableSyntax name)
@@ -72,14 +75,15 @@ internal static class TypeStatementParser
 
         if (tokens.Accept("rename", "value"))
         {
-            var former = ParseString(tokens);
+            var former = tokens.Take(TokenKind.String).Text;
             tokens.Expect("to");
             return new TypeAction.RenameLabel(former, ParseLabel(tokens));
         }
 
         tokens.Expect("add", "value");
         var (ifNotExists, label, isBefore) = (tokens.Accept("if", "not", "exists"), ParseLabel(tokens), tokens.Accept("before"));
-        return new TypeAction.AddLabel(label, ifNotExists, isBefore || tokens.Accept("after") ? ParseString(tokens) : null, isBefore);
+        var neighbor = isBefore || tokens.Accept("after") ? tokens.Take(TokenKind.String).Text : null;
+        return new TypeAction.AddLabel(label, ifNotExists, neighbor, isBefore);
     }
 
     private static TypeAction ParseOfDomain(TokenCursor tokens)

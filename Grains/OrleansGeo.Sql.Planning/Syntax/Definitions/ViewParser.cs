@@ -21,7 +21,8 @@ internal static class ViewParser
     {
         var tokens = new TokenCursor(text);
         var query = QueryParser.Parse(tokens);
-        return tokens.Current.Kind == TokenKind.End ? query : throw tokens.Unexpected();
+        tokens.ExpectEnd();
+        return query;
     }
 
     private static bool AtCreate(TokenCursor tokens)
@@ -69,7 +70,9 @@ internal static class ViewParser
             { AsOfSystemTime: not null } => "AS OF SYSTEM TIME",
             _ => null,
         };
-        return obstacle is null ? $"{tokens.TextFrom(start)}" : throw SqlException.Unsupported($"{obstacle} in a view", start);
+        if (obstacle is not null)
+            throw SqlException.Unsupported($"{obstacle} in a view", start);
+        return $"{tokens.TextFrom(start)}";
     }
 
     private static CheckOption ParseOption(TokenCursor tokens)

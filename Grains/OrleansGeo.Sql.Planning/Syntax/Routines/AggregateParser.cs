@@ -42,8 +42,8 @@ internal static class AggregateParser
     private static string ParseInitial(TokenCursor tokens)
     {
         var sign = tokens.Accept("-") ? "-" : "";
-        return tokens.Current.Kind == TokenKind.Number || (sign == "" && tokens.Current.Kind is TokenKind.String or TokenKind.Word)
-            ? sign + tokens.Take().Text
-            : throw tokens.Unexpected();
+        if (sign == "" && tokens.Current.Kind is TokenKind.String or TokenKind.Word)
+            return tokens.Take().Text;
+        return sign + tokens.Take(TokenKind.Number).Text;
     }
 }

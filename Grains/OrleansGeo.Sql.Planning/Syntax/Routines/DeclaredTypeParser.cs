@@ -15,7 +15,7 @@ internal static class DeclaredTypeParser
 
         while (!tokens.Accept("%"))
             tokens.Take();
-        var isOfColumn = tokens.Current.Word is "type" or "rowtype" ? tokens.Take().Is("type") : throw tokens.Unexpected();
+        var isOfColumn = tokens.TakeOneOf("type", "rowtype") == "type";
         return new($"{tokens.TextFrom(start)}", name, Type: null, start) { IsOfColumn = isOfColumn };
     }
 

@@ -10,15 +10,13 @@ internal static class RoutineOptionParser
         var (changes, subjects) = (ImmutableArray.CreateBuilder<Change>(), new HashSet<string>(StringComparer.Ordinal));
         for (var start = tokens.Offset; TryParse(tokens, isCreate) is var (subject, change); start = tokens.Offset)
         {
-            changes.Add(subjects.Add(subject) ? change
-                : throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant options", start));
+            if (!subjects.Add(subject))
+                throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant options", start);
+            changes.Add(change);
         }
 
         return changes.DrainToImmutable();
     }
-
-    public static Token TakeString(TokenCursor tokens) =>
-        tokens.Current.Kind == TokenKind.String ? tokens.Take() : throw tokens.Unexpected();
 
     private static (string Subject, Change Change)? TryParse(TokenCursor tokens, bool isCreate)
     {
@@ -26,7 +24,7 @@ internal static class RoutineOptionParser
             throw SqlException.Unsupported($"{tokens.Current.Text.ToUpperInvariant()} for a function", tokens.Offset);
         if (isCreate && tokens.Accept("language") && ParseLanguage(tokens) is var language)
             return ("language", one => one with { Language = language });
-        if (isCreate && tokens.Accept("as") && TakeString(tokens) is var body)
+        if (isCreate && tokens.Accept("as") && tokens.Take(TokenKind.String) is var body)
         {
             tokens.Refuse("a function in a library", ",");
             return ("body", one => one with { Body = body.Text, BodyOffset = body.ContentOffset });
@@ -34,7 +32,7 @@ internal static class RoutineOptionParser
 
         if (tokens.Current.Word is "set" or "reset")
             return ParseSetting(tokens);
-        if ((tokens.Accept("external", "security") || tokens.Accept("security")) && TakeOneOf(tokens, "definer", "invoker") is var mode)
+        if ((tokens.Accept("external", "security") || tokens.Accept("security")) && tokens.TakeOneOf("definer", "invoker") is var mode)
             return ("security", one => one with { IsSecurityDefiner = mode == "definer" });
         return TryParseOfFunction(tokens);
     }
@@ -49,16 +47,13 @@ internal static class RoutineOptionParser
             return ("strict", one => one with { IsStrict = word != "called" });
         if (tokens.Accept("leakproof") || tokens.Accept("not", "leakproof"))
             return ("leakproof", one => one with { IsLeakproof = word != "not" });
-        if (tokens.Accept("parallel") && TakeOneOf(tokens, "safe", "restricted", "unsafe") is var mode)
+        if (tokens.Accept("parallel") && tokens.TakeOneOf("safe", "restricted", "unsafe") is var mode)
             return (word, one => one with { Parallel = mode });
         if (!tokens.Accept("cost") && !tokens.Accept("rows"))
             return null;
-        var number = tokens.Current.Kind == TokenKind.Number ? tokens.Take().Text : throw tokens.Unexpected();
+        var number = tokens.Take(TokenKind.Number).Text;
         return (word, one => word == "cost" ? one with { Cost = number } : one with { Rows = number });
     }
-
-    private static string TakeOneOf(TokenCursor tokens, params ReadOnlySpan<string> words) =>
-        words.Contains(tokens.Current.Word) ? tokens.Take().Text : throw tokens.Unexpected();
 
     private static string ParseLanguage(TokenCursor tokens) => tokens.Take() switch
     {

@@ -63,13 +63,18 @@ internal static class RoutineParser
             routine = RefuseTables(ParseReturn(tokens, routine));
         if (routine.Language == "")
             throw Invalid("no language specified", name.Offset);
-        return routine.BodyOffset > 0 ? new(name, routine, replaces) : throw Invalid("no function body specified", name.Offset);
+        if (routine.BodyOffset <= 0)
+            throw Invalid("no function body specified", name.Offset);
+        return new(name, routine, replaces);
     }
 
     // PostgreSQL binds such a body once, so it would keep its tables after a rename and with another search path.
-    private static RoutineSyntax RefuseTables(RoutineSyntax routine) =>
-        !CodeOutline.Of(routine.Body).Effects.HasFlag(CodeEffects.ReadsRows) ? routine
-        : throw new SqlException(SqlStates.FeatureNotSupported, "a body with tables must be a string: AS $$ … $$", routine.BodyOffset);
+    private static RoutineSyntax RefuseTables(RoutineSyntax routine)
+    {
+        if (CodeOutline.Of(routine.Body).Effects.HasFlag(CodeEffects.ReadsRows))
+            throw new SqlException(SqlStates.FeatureNotSupported, "a body with tables must be a string: AS $$ … $$", routine.BodyOffset);
+        return routine;
+    }
 
     private static RoutineSyntax ParseReturn(TokenCursor tokens, RoutineSyntax routine)
     {
@@ -148,14 +153,16 @@ internal static class RoutineParser
             return statement with { NewSchema = tokens.TakeName() };
         var options = RoutineOptionParser.ParseAll(tokens, isCreate: false);
         tokens.Accept("restrict");
-        return options.IsEmpty ? throw tokens.Unexpected() : statement with { Options = options };
+        if (options.IsEmpty)
+            throw tokens.Unexpected();
+        return statement with { Options = options };
     }
 
     private static CommentRoutineStatement ParseComment(TokenCursor tokens)
     {
         var routine = ParseReference(tokens, tokens.Take().Text);
         tokens.Expect("is");
-        var text = tokens.Accept("null") ? "" : RoutineOptionParser.TakeString(tokens).Text;
+        var text = tokens.Accept("null") ? "" : tokens.Take(TokenKind.String).Text;
         return new(routine, text == "" ? null : text);
     }
 }

@@ -158,11 +158,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     private void SetSchema(Identifier schema)
     {
         var (catalog, name) = (_table.Catalog, QualifiedNames.LocalOf(_table.Spec.Name));
-        if (catalog.CheckSchema(schema) is { } wrong)
-        {
-            throw wrong;
-        }
-
+        catalog.RequireSchema(schema);
         if (schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name))
         {
             return;
@@ -170,8 +166,13 @@ internal sealed class AlterTablePlanner(TableSteps steps)
 
         var taken = PrimaryKeys.IndexNamesOf(_table.Spec).Prepend(name)
             .FirstOrDefault(one => catalog.HasRelation(QualifiedNames.Join(schema.Text, one)));
-        Rename(taken is null ? QualifiedNames.Join(schema.Text, name) : throw new SqlException(
-            SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Text}\"", schema.Offset));
+        if (taken is not null)
+        {
+            throw new SqlException(
+                SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Text}\"", schema.Offset);
+        }
+
+        Rename(QualifiedNames.Join(schema.Text, name));
         Sequences.MoveOwned(_table.Spec, schema);
     }
 }

@@ -44,8 +44,12 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationCont
         }
 
         var collation = Collation.OfIcu(schema, name, options.Locale, options.IsDeterministic);
-        return IcuOrder.LoadFailure is { } why ? throw new SqlException(SqlStates.WrongObjectState, why)
-            : DatabaseCollations.SpecOf(collation);
+        if (IcuOrder.LoadFailure is { } why)
+        {
+            throw new SqlException(SqlStates.WrongObjectState, why);
+        }
+
+        return DatabaseCollations.SpecOf(collation);
     }
 
     private void Create(CreateCollationStatement create)
@@ -59,8 +63,13 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationCont
             return;
         }
 
-        Change(catalog.Database.Collations.Length < DatabaseCollations.CountMax ? spec : throw new SqlException(
-            SqlStates.LimitExceeded, $"a database can have at most {DatabaseCollations.CountMax} collations", name.Offset), exists: true);
+        if (catalog.Database.Collations.Length >= DatabaseCollations.CountMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"a database can have at most {DatabaseCollations.CountMax} collations", name.Offset);
+        }
+
+        Change(spec, exists: true);
     }
 
     private Collation Copied(TableSyntax source) => CollationResolution.Find(source, catalog) switch
@@ -75,8 +84,13 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationCont
     {
         if (CollationResolution.TryFind(name, catalog, out var collation))
         {
-            return collation is { IsPredefined: false } ? DatabaseCollations.SpecOf(collation) : throw new SqlException(
-                SqlStates.DependentObjects, $"cannot drop collation \"{name.Name.Text}\" because it is predefined", name.Offset);
+            if (collation is not { IsPredefined: false })
+            {
+                throw new SqlException(
+                    SqlStates.DependentObjects, $"cannot drop collation \"{name.Name.Text}\" because it is predefined", name.Offset);
+            }
+
+            return DatabaseCollations.SpecOf(collation);
         }
 
         plan.Skip(ifExists, CollationResolution.Missing(name, catalog));

@@ -84,10 +84,12 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 steps.ForbidNull(_table.ColumnOf(set.Column).Name);
                 break;
             case TableAction.SetHidden set:
-                steps.SetHidden(
-                    PrimaryKeys.IsRowId(_table.ColumnOf(set.Column) with { Hidden = true })
-                        ? throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset) : _table.ColumnOf(set.Column),
-                    set.IsHidden);
+                if (PrimaryKeys.IsRowId(_table.ColumnOf(set.Column) with { Hidden = true }))
+                {
+                    throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset);
+                }
+
+                steps.SetHidden(_table.ColumnOf(set.Column), set.IsHidden);
                 break;
             case TableAction.DropExpression drop:
                 GeneratedColumnSteps.DropExpression(steps, drop);
@@ -124,10 +126,14 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var dependent = _table.Spec.Expiry?.Column == column.Name ? "the expiry of rows"
             : _table.ComputesRegionFrom(column.Name) ? "the region of rows"
             : null;
-        var name = dependent is null ? column.Name : throw new SqlException(
-            SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset);
-        GeneratedColumnSteps.DroppedWith(steps, name, cascades, offset).ForEach(generated => Drop(generated, offset, cascades));
-        steps.DropColumn(name, cascades);
+        if (dependent is not null)
+        {
+            throw new SqlException(
+                SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset);
+        }
+
+        GeneratedColumnSteps.DroppedWith(steps, column.Name, cascades, offset).ForEach(generated => Drop(generated, offset, cascades));
+        steps.DropColumn(column.Name, cascades);
     }
 
     private void Rename(ColumnSpec column, Identifier name)
@@ -137,8 +143,12 @@ internal sealed class ColumnPlanner(TableSteps steps)
             steps.FreeImplicitName(name.Text);
         }
 
-        steps.RenameColumn(
-            column.Name, _table.FindColumn(name.Text) is null ? DefinitionNames.CheckedColumn(name) : throw _table.Exists(name));
+        if (_table.FindColumn(name.Text) is not null)
+        {
+            throw _table.Exists(name);
+        }
+
+        steps.RenameColumn(column.Name, DefinitionNames.CheckedColumn(name));
     }
 
     // A serial that had its own sequence before the statement is detached by now.
@@ -169,9 +179,15 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
     }
 
-    private void AllowNull(ColumnSpec column, Identifier name) => steps.AllowNull(PrimaryKeys.ColumnsOf(_table.Spec).Contains(column.Name)
-        ? throw new SqlException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key", name.Offset)
-        : OutOfKey(name, "allowing null in").Name);
+    private void AllowNull(ColumnSpec column, Identifier name)
+    {
+        if (PrimaryKeys.ColumnsOf(_table.Spec).Contains(column.Name))
+        {
+            throw new SqlException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key", name.Offset);
+        }
+
+        steps.AllowNull(OutOfKey(name, "allowing null in").Name);
+    }
 
     private void ChangeIdentity(TableAction action)
     {
@@ -183,19 +199,30 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 var column = _table.ColumnOf(add.Column);
                 var name = OtherNameOf(add.Identity, column);
                 var sequence = ColumnSpecs.SequenceOf(name is null ? add.Identity : add.Identity with { Name = null }, column, _table);
-                steps.SetSequence(column.Name, column.Nullable ? throw Wrong(add.Column, "must be NOT NULL before identity can be added")
-                    : column is { Sequence: null, Default: null, DefaultFunction: null, GeneratedAs: null } ? sequence
-                    : throw Wrong(add.Column, "already has a default or an identity"));
+                if (column.Nullable)
+                {
+                    throw Wrong(add.Column, "must be NOT NULL before identity can be added");
+                }
+
+                if (column is not { Sequence: null, Default: null, DefaultFunction: null, GeneratedAs: null })
+                {
+                    throw Wrong(add.Column, "already has a default or an identity");
+                }
+
+                steps.SetSequence(column.Name, sequence);
                 NameSequence(column, name ?? FreeNameOf(column, add.Column));
                 break;
+            case TableAction.SetGenerated set when _table.ColumnOf(set.Column) is var identity && IsIdentity(identity):
+                steps.SetSequence(
+                    set.Column.Text, identity.Sequence! with { Kind = set.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault });
+                break;
             case TableAction.SetGenerated set:
-                steps.SetSequence(set.Column.Text, _table.ColumnOf(set.Column) is var identity && IsIdentity(identity)
-                    ? identity.Sequence! with { Kind = set.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault }
-                    : throw Wrong(set.Column, "is not an identity column"));
+                throw Wrong(set.Column, "is not an identity column");
+            case TableAction.RestartIdentity restart when IsIdentity(_table.ColumnOf(restart.Column)):
+                steps.Alter(RestartOf(_table.ColumnOf(restart.Column), restart.Value, restart.Offset));
                 break;
             case TableAction.RestartIdentity restart:
-                Restart(IsIdentity(_table.ColumnOf(restart.Column)) ? restart : throw Wrong(restart.Column, "is not an identity column"));
-                break;
+                throw Wrong(restart.Column, "is not an identity column");
             case TableAction.DropIdentity drop when IsIdentity(_table.ColumnOf(drop.Column)):
                 steps.SetSequence(drop.Column.Text, null);
                 break;
@@ -219,37 +246,55 @@ internal sealed class ColumnPlanner(TableSteps steps)
     {
         if (name is { } given)
         {
-            steps.Plan.Add(_table.Catalog.IsTaken(QualifiedNames.Beside(_table.Spec.Name, given.Text))
-                ? throw DefinitionCatalog.Exists(given)
-                : new DefinitionStep.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, given.Text)));
+            _table.Catalog.RequireFree(QualifiedNames.Beside(_table.Spec.Name, given.Text), given);
+            steps.Plan.Add(new DefinitionStep.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, given.Text)));
         }
     }
 
-    // The store tests the value too, but only after the earlier steps of the statement.
-    private void Restart(TableAction.RestartIdentity restart)
+    /// <summary>Returns the change that restarts the sequence of a column at a value, or else at its start.</summary>
+    public static TableAlteration RestartOf(ColumnSpec column, long? given, int offset)
     {
-        var column = _table.ColumnOf(restart.Column);
-        var value = restart.Value ?? column.Sequence!.Start;
-        steps.Alter(ColumnDefinitions.CheckRestart(column, value) is { } invalid
-            ? throw new SqlException(SqlStates.InvalidParameterValue, invalid.Detail, restart.Offset)
-            : new TableAlteration.RestartSequence(column.Name, value));
+        // The store tests the value too, but only after the earlier steps of the statement.
+        var value = given ?? column.Sequence!.Start;
+        if (ColumnDefinitions.CheckRestart(column, value) is { } invalid)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, invalid.Detail, offset);
+        }
+
+        return new TableAlteration.RestartSequence(column.Name, value);
     }
 
-    private ColumnSpec WithoutIdentity(Identifier name) => _table.ColumnOf(name) is var column && !IsIdentity(column) ? column
-        : throw new SqlException(
-            SqlStates.SyntaxError, $"column \"{name.Text}\" of relation \"{_table.LocalName}\" is an identity column", name.Offset);
+    private ColumnSpec WithoutIdentity(Identifier name)
+    {
+        var column = _table.ColumnOf(name);
+        if (IsIdentity(column))
+        {
+            throw new SqlException(
+                SqlStates.SyntaxError, $"column \"{name.Text}\" of relation \"{_table.LocalName}\" is an identity column", name.Offset);
+        }
+
+        return column;
+    }
 
     // The table has such a column only because of how it is stored.
     private bool IsInternal(Identifier name) => _table.ColumnOf(name).Hidden
         && (PrimaryKeys.IsRowId(_table.ColumnOf(name)) || (_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text);
 
     // Returns a column that the store does not need for itself.
-    private ColumnSpec Ordinary(Identifier name, string change) =>
-        PrimaryKeys.HasRowId(_table.Spec) && _table.Spec.PrimaryKey[0] == name.Text
-            ? throw SqlException.Unsupported($"{change} a generated rowid", name.Offset)
-        : (_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text
-            ? throw SqlException.Unsupported($"{change} the region column", name.Offset)
-        : _table.ColumnOf(name);
+    private ColumnSpec Ordinary(Identifier name, string change)
+    {
+        if (PrimaryKeys.HasRowId(_table.Spec) && _table.Spec.PrimaryKey[0] == name.Text)
+        {
+            throw SqlException.Unsupported($"{change} a generated rowid", name.Offset);
+        }
+
+        if ((_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text)
+        {
+            throw SqlException.Unsupported($"{change} the region column", name.Offset);
+        }
+
+        return _table.ColumnOf(name);
+    }
 
     // Does the same for a change that a key does not allow. If the column is in a key that was dropped, the rows get another one.
     private ColumnSpec OutOfKey(Identifier name, string change)

@@ -58,20 +58,38 @@ internal static class ColumnSpecs
 
     public static StoredType TypeOf(TypeSyntax syntax, TableSyntax? collation, DefinitionCatalog catalog)
     {
-        var type = At(syntax.Offset, () => RegionColumns.IsRegionType(syntax)
-            ? throw SqlException.Unsupported("crdb_internal_region, other than for the region column of a new table,")
-            : StoredType.Declared(TypeResolution.Find(syntax, catalog)));
+        var type = At(syntax.Offset, () =>
+        {
+            if (RegionColumns.IsRegionType(syntax))
+            {
+                throw SqlException.Unsupported("crdb_internal_region, other than for the region column of a new table,");
+            }
+
+            return StoredType.Declared(TypeResolution.Find(syntax, catalog));
+        });
         if (catalog.HasAsciiCase)
         {
             CollationRules.RefuseCitextWithAsciiCase(type.Sql);
         }
 
         var element = type.Sql.Element ?? type.Sql;
-        return element is { Kind: TypeKind.Char, Length: null } ? throw SqlException.Unsupported("bpchar without a length", syntax.Offset)
-            : collation is null ? type
-            : type.WithDomain.Domain is not null ? throw SqlException.Unsupported("a domain with a collation", collation.Offset)
-            : At(
-                collation.Offset, () => type with { Sql = CollationRules.Declare(type.Sql, CollationResolution.Find(collation, catalog)) });
+        if (element is { Kind: TypeKind.Char, Length: null })
+        {
+            throw SqlException.Unsupported("bpchar without a length", syntax.Offset);
+        }
+
+        if (collation is null)
+        {
+            return type;
+        }
+
+        if (type.WithDomain.Domain is not null)
+        {
+            throw SqlException.Unsupported("a domain with a collation", collation.Offset);
+        }
+
+        return At(
+            collation.Offset, () => type with { Sql = CollationRules.Declare(type.Sql, CollationResolution.Find(collation, catalog)) });
     }
 
     /// <summary>Returns a column with another default, or with none.</summary>
@@ -121,9 +139,14 @@ internal static class ColumnSpecs
 
     /// <summary>Evaluates an expression without columns, which has the type.</summary>
     public static Datum ValueOf(Expression expression, StoredType type, int? offset, EvaluationContext context) => At(offset, () =>
-        context.EvaluateBounded(ExpressionCompiler.Compile(expression, static _ => -1), []) is { Bytes: <= DefaultBytesMax } value
-            ? type.Store(value)
-            : throw new SqlException(SqlStates.LimitExceeded, $"a value in a definition may take {DefaultBytesMax} bytes of memory"));
+    {
+        if (context.EvaluateBounded(ExpressionCompiler.Compile(expression, static _ => -1), []) is not { Bytes: <= DefaultBytesMax } value)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a value in a definition may take {DefaultBytesMax} bytes of memory");
+        }
+
+        return type.Store(value);
+    });
 
     public static ColumnSequence SequenceOf(IdentitySyntax identity, ColumnSpec column, TableDraft table)
     {
@@ -147,9 +170,12 @@ internal static class ColumnSpecs
             : start < min || start > max ? $"START value ({start}) must be between {min} and {max}"
             : identity.Cache is < 1 or > int.MaxValue ? $"CACHE ({identity.Cache}) must be between 1 and {int.MaxValue}"
             : null;
-        return mistake is null
-            ? new(identity.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault, start, increment, (int?)identity.Cache)
-            : throw new SqlException(SqlStates.InvalidParameterValue, mistake, identity.Offset);
+        if (mistake is not null)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, mistake, identity.Offset);
+        }
+
+        return new(identity.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault, start, increment, (int?)identity.Cache);
     }
 
     public static void RequireIdentityType(SqlType type, int offset)

@@ -16,10 +16,14 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
     private DefinitionStep.OnSchema OfSchema(Identifier name)
     {
         var others = catalog.Database.SchemaComments.Remove(name.Text).Values.Sum(static text => text.Length);
-        return catalog.CheckSchema(name) is { } wrong ? throw wrong
-            : others + statement.Comment?.Length > TableComments.CharsMax ? throw new SqlException(
-                SqlStates.LimitExceeded, $"the comments of all schemas can have {TableComments.CharsMax} characters", statement.Offset)
-            : new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
+        catalog.RequireSchema(name);
+        if (others + statement.Comment?.Length > TableComments.CharsMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"the comments of all schemas can have {TableComments.CharsMax} characters", statement.Offset);
+        }
+
+        return new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
     }
 
     private TableInfo SequenceOf(TableSyntax name)
@@ -44,7 +48,8 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
         null => StepOf(table.Spec, CommentTarget.Table),
         { } column when statement.Subject == CommentSubject.Column => StepOf(table.Spec, CommentTarget.Column, table.ColumnOf(column).Name),
         { } key when key.Text == PrimaryKeys.NameOfStored(table.Spec) => StepOf(table.Spec, CommentTarget.Key),
-        { } name => table.HasConstraint(name.Text) ? StepOf(table.Spec, CommentTarget.Constraint, name.Text) : throw new SqlException(
+        { } name when table.HasConstraint(name.Text) => StepOf(table.Spec, CommentTarget.Constraint, name.Text),
+        { } name => throw new SqlException(
             SqlStates.UndefinedObject, $"constraint \"{name.Text}\" for table \"{table.LocalName}\" does not exist", name.Offset),
     };
 

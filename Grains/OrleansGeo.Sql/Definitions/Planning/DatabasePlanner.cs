@@ -58,9 +58,15 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
         };
     }
 
-    private static ImmutableArray<string> NamesOf(ImmutableArray<Identifier> regions) => regions.Length <= RegionsMax
-        ? [.. regions.Select(static region => region.Text)]
-        : throw new SqlException(SqlStates.LimitExceeded, $"a list can have at most {RegionsMax} regions", regions[RegionsMax].Offset);
+    private static ImmutableArray<string> NamesOf(ImmutableArray<Identifier> regions)
+    {
+        if (regions.Length > RegionsMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a list can have at most {RegionsMax} regions", regions[RegionsMax].Offset);
+        }
+
+        return [.. regions.Select(static region => region.Text)];
+    }
 
     private static PlacementPolicy? PlacementOf(DatabaseSettings settings) =>
         settings.IsRestricted is not { } isRestricted ? null : isRestricted ? PlacementPolicy.Restricted : PlacementPolicy.Default;

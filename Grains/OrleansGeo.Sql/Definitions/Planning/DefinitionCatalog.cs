@@ -60,6 +60,24 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
         : Path.Temporary is null ? TableResolution.NoSchema(name)
         : null;
 
+    /// <summary>Fails with the error of <see cref="CheckSchema"/>, if there is one.</summary>
+    public void RequireSchema(Identifier? schema)
+    {
+        if (CheckSchema(schema) is { } wrong)
+        {
+            throw wrong;
+        }
+    }
+
+    /// <summary>Fails if a stored name is taken. The error shows the name as the statement has written it.</summary>
+    public void RequireFree(string stored, Identifier written)
+    {
+        if (IsTaken(stored))
+        {
+            throw Exists(written);
+        }
+    }
+
     public SqlException Missing(TableSyntax name) => CheckQualifier(name.Schema) ?? new(
         SqlStates.UndefinedTable, $"relation \"{(name.Schema is { } schema ? $"{schema.Text}." : "")}{name.Name.Text}\" does not exist",
         name.Offset);
@@ -73,9 +91,13 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
             Text = Path.Listed.FirstOrDefault()
                 ?? throw new SqlException(SqlStates.UndefinedSchema, "no schema has been selected to create in", name.Offset),
         };
-        return Path.MeansTemporary(schema.Text) ? NewTemporaryNameOf(name)
-            : CheckSchema(schema) is { } wrong ? throw wrong
-            : QualifiedNames.Join(schema.Text, name.Name.Text);
+        if (Path.MeansTemporary(schema.Text))
+        {
+            return NewTemporaryNameOf(name);
+        }
+
+        RequireSchema(schema);
+        return QualifiedNames.Join(schema.Text, name.Name.Text);
     }
 
     /// <summary>Returns the stored name of the relation that a name means; null if there is none.</summary>
@@ -122,8 +144,12 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     /// <summary>Returns a sequence of CREATE SEQUENCE, or null.</summary>
     /// <exception cref="SqlException">The name is that of another relation.</exception>
-    public TableInfo? FindSequence(TableSyntax name) => Resolve(name) is not { } found ? null : HasSequence(found) ? InfoOf(found)
-        : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a sequence", name.Offset);
+    public TableInfo? FindSequence(TableSyntax name) => Resolve(name) switch
+    {
+        null => null,
+        var found when HasSequence(found) => InfoOf(found),
+        _ => throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a sequence", name.Offset),
+    };
 
     /// <summary>Returns the serial or identity column whose sequence a name means, or null.</summary>
     public (TableSpec Table, ColumnSpec Column)? FindSerial(TableSyntax name) => Path.For(name.Schema?.Text)
@@ -147,9 +173,12 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     /// <summary>Returns a table, or null.</summary>
     /// <exception cref="SqlException">The name is that of an index or a sequence.</exception>
-    public TableSpec? FindTable(TableSyntax name) => Resolve(name) is not { } found ? null
-        : HasTable(found) && !HasSequence(found) && InfoOf(found).Spec.Kind == RecordKind.Table ? SpecOf(InfoOf(found))
-        : throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset);
+    public TableSpec? FindTable(TableSyntax name) => Resolve(name) switch
+    {
+        null => null,
+        var found when HasTable(found) && !HasSequence(found) && InfoOf(found).Spec.Kind == RecordKind.Table => SpecOf(InfoOf(found)),
+        _ => throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a table", name.Offset),
+    };
 
     /// <summary>Returns the table of an index, or null.</summary>
     /// <exception cref="SqlException">The name is that of a table, or of several indexes.</exception>
@@ -158,21 +187,33 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
         var (name, offset) = (index.Name.Text, index.Name.Offset);
         var table = index.Table is { } named ? Resolve(new(index.Schema, named, offset)) ?? "" : null;
         var stored = table is null ? Resolve(new(index.Schema, index.Name, offset)) : QualifiedNames.Beside(table, name);
-        return stored is null ? null
-            : OwnersOf(stored).Where(owner => (table ?? owner.Name) == owner.Name).Take(2).ToArray() switch
-            {
-                [] => HasTable(stored) ? throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not an index", offset) : null,
-                [var owner] => owner,
-                _ => throw new SqlException(
-                    SqlStates.AmbiguousAlias, $"several tables have an index \"{name}\"; write table@index", offset),
-            };
+        if (stored is null)
+        {
+            return null;
+        }
+
+        return OwnersOf(stored).Where(owner => (table ?? owner.Name) == owner.Name).Take(2).ToArray() switch
+        {
+            [] when HasTable(stored) => throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not an index", offset),
+            [] => null,
+            [var owner] => owner,
+            _ => throw new SqlException(SqlStates.AmbiguousAlias, $"several tables have an index \"{name}\"; write table@index", offset),
+        };
     }
 
     /// <summary>Returns the name of a region of the database.</summary>
-    public string RegionOf(Identifier region) => Database.Regions.Contains(region.Text) ? region.Text : throw new SqlException(
-        SqlStates.UndefinedObject,
-        $"region \"{region.Text}\" has not been added to database \"{Database.Name}\", which has {string.Join(", ", Database.Regions)}",
-        region.Offset);
+    public string RegionOf(Identifier region)
+    {
+        if (!Database.Regions.Contains(region.Text))
+        {
+            var regions = string.Join(", ", Database.Regions);
+            throw new SqlException(
+                SqlStates.UndefinedObject,
+                $"region \"{region.Text}\" has not been added to database \"{Database.Name}\", which has {regions}", region.Offset);
+        }
+
+        return region.Text;
+    }
 
     private string NewTemporaryNameOf(TableSyntax name)
     {

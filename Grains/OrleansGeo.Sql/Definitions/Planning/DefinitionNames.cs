@@ -5,9 +5,16 @@ namespace OrleansGeo.Sql;
 /// <summary>Checks the names of columns, and generates those of constraints and indexes as PostgreSQL does.</summary>
 internal static class DefinitionNames
 {
-    public static string CheckedColumn(Identifier name) => name.Text is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid"
-        ? throw new SqlException(SqlStates.DuplicateColumn, $"column name \"{name.Text}\" conflicts with a system column name", name.Offset)
-        : name.Text;
+    public static string CheckedColumn(Identifier name)
+    {
+        if (name.Text is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid")
+        {
+            throw new SqlException(
+                SqlStates.DuplicateColumn, $"column name \"{name.Text}\" conflicts with a system column name", name.Offset);
+        }
+
+        return name.Text;
+    }
 
     /// <summary>Returns a name such as <c>orders_customer_id_idx</c> that is not taken.</summary>
     public static string Generated(string table, IEnumerable<string> columns, string label, Func<string, bool> isTaken)

@@ -50,11 +50,26 @@ internal sealed class DefinitionPlan
 
     /// <summary>Notes that the drop of something, such as "table orders", also drops a dependent.</summary>
     /// <exception cref="SqlException">The statement has no CASCADE.</exception>
-    public void Cascade(Dependency dependency, string dropped, bool cascades, int offset) => Notices.Add(
-        cascades ? dependency.Notice : throw new SqlException(SqlStates.DependentObjects, dependency.RefusalOf(dropped), offset));
+    public void Cascade(Dependency dependency, string dropped, bool cascades, int offset)
+    {
+        if (!cascades)
+        {
+            throw new SqlException(SqlStates.DependentObjects, dependency.RefusalOf(dropped), offset);
+        }
+
+        Notices.Add(dependency.Notice);
+    }
 
     /// <summary>Fails, unless the statement has IF [NOT] EXISTS. Then the error is only a notice.</summary>
-    public void Skip(bool isExcused, SqlException error) => Notices.Add(isExcused ? NoticeOf(error) : throw error);
+    public void Skip(bool isExcused, SqlException error)
+    {
+        if (!isExcused)
+        {
+            throw error;
+        }
+
+        Notices.Add(NoticeOf(error));
+    }
 
     /// <summary>Returns the same for an error that a concurrent change may still cause in the store.</summary>
     public static (string Code, string Notice)? Excuse(bool isExcused, string code, SqlException error) =>

@@ -63,17 +63,25 @@ internal static class ForeignKeySpecs
     {
         if (syntax.Referenced.IsEmpty)
         {
-            return PrimaryKeys.ColumnsOf(parent) is [_, ..] key
-                ? [.. key.Select(name => parent.Columns.First(column => column.Name == name))]
-                : throw new SqlException(
+            if (PrimaryKeys.ColumnsOf(parent) is not [_, ..] key)
+            {
+                throw new SqlException(
                     SqlStates.UndefinedObject, $"there is no primary key for referenced table \"{parent.Name}\"", syntax.Table.Offset);
+            }
+
+            return [.. key.Select(name => parent.Columns.First(column => column.Name == name))];
         }
 
         var columns = ColumnsOf(parent, syntax.Referenced);
-        return HasKey(parent, NamesOf(columns)) ? columns : throw new SqlException(
-            SqlStates.InvalidForeignKey,
-            $"there is no unique constraint matching given keys for referenced table \"{parent.Name}\"",
-            syntax.Table.Offset);
+        if (!HasKey(parent, NamesOf(columns)))
+        {
+            throw new SqlException(
+                SqlStates.InvalidForeignKey,
+                $"there is no unique constraint matching given keys for referenced table \"{parent.Name}\"",
+                syntax.Table.Offset);
+        }
+
+        return columns;
     }
 
     private static ColumnSpec[] ColumnsOf(TableSpec table, ImmutableArray<Identifier> names) =>

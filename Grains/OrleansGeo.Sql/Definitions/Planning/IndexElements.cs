@@ -25,9 +25,12 @@ internal sealed class IndexElements(TableDraft table)
             var type = RowLayout.TypeOf(column).Sql;
             CheckCollation(part, type);
             CheckClass(part, type);
-            return type.Kind is TypeKind.Interval or TypeKind.Array
-                ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", part.Name.Offset)
-                : IndexSpec.ElementOf(column.Name);
+            if (type.Kind is TypeKind.Interval or TypeKind.Array)
+            {
+                throw SqlException.Unsupported($"a key or index on the type {type.Name}", part.Name.Offset);
+            }
+
+            return IndexSpec.ElementOf(column.Name);
         }
 
         var (stored, bound) = _binder.Store(expression, PlaceKind.IndexPart, table.Spec);

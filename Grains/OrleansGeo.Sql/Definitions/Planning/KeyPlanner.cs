@@ -14,7 +14,12 @@ internal sealed class KeyPlanner(TableSteps steps)
     {
         // PostgreSQL reports an unknown column first.
         syntax.Columns.ToList().ForEach(column => _table.ColumnOf(column.Name));
-        var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
+        if (!PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty)
+        {
+            throw _table.SecondPrimaryKey(syntax.Offset);
+        }
+
+        var key = _table.IndexOf(syntax);
         var (stored, hasRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
         var needsIndex = !PrimaryKeys.CanStoreBy(_table.Spec, key.ColumnNames());
         if (!(hasRowId && (needsIndex || key.ColumnNames().SequenceEqual(stored))))

@@ -6,9 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>Copies the parts of another table into a new one. The new table gets implicit columns of its own.</summary>
 internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 {
-    private readonly TableInfo _source =
-        table.Catalog.IsView(like.Table) ? throw SqlException.Unsupported("LIKE with a view", like.Table.Offset)
-        : table.Catalog.InfoOf((table.Catalog.FindTable(like.Table) ?? throw table.Catalog.Missing(like.Table)).Name);
+    private readonly TableInfo _source = SourceOf(table.Catalog, like.Table);
 
     /// <inheritdoc cref="LikeSyntax.Position"/>
     public int Position => like.Position;
@@ -102,7 +100,23 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
         };
     }
 
-    private Identifier NameOf(string column) => ImplicitColumns.IsImplicit(_source, Spec.Columns[_source.IndexOf(column)])
-        ? throw SqlException.Unsupported($"LIKE … INCLUDING INDEXES with an index on the hidden column \"{column}\"", Offset)
-        : new(column, IsQuoted: true, Offset);
+    private static TableInfo SourceOf(DefinitionCatalog catalog, TableSyntax name)
+    {
+        if (catalog.IsView(name))
+        {
+            throw SqlException.Unsupported("LIKE with a view", name.Offset);
+        }
+
+        return catalog.InfoOf((catalog.FindTable(name) ?? throw catalog.Missing(name)).Name);
+    }
+
+    private Identifier NameOf(string column)
+    {
+        if (ImplicitColumns.IsImplicit(_source, Spec.Columns[_source.IndexOf(column)]))
+        {
+            throw SqlException.Unsupported($"LIKE … INCLUDING INDEXES with an index on the hidden column \"{column}\"", Offset);
+        }
+
+        return new(column, IsQuoted: true, Offset);
+    }
 }

@@ -121,7 +121,12 @@ internal sealed class LocalityPlanner(TableSteps steps)
         var name = _table.FindColumn(RegionColumns.Usual) is { } usual && !IsLeftOver(usual) ? RegionColumns.Other : RegionColumns.Usual;
         if (_table.FindColumn(name) is { } column)
         {
-            steps.DropColumn(IsLeftOver(column) ? name : throw ColumnExists(name, offset), cascades: false);
+            if (!IsLeftOver(column))
+            {
+                throw ColumnExists(name, offset);
+            }
+
+            steps.DropColumn(name, cascades: false);
             steps.Plan.Notices.Add($"the hidden column \"{name}\" of the earlier locality is replaced by a new one");
         }
         else if (name == RegionColumns.Other)

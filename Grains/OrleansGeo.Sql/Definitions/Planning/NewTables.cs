@@ -157,8 +157,16 @@ internal static class NewTables
         SqlException Invalid() => new(
             SqlStates.InvalidParameterValue, $"the parameter \"{name}\" has an invalid value, or does not fit the locality",
             parameter.Name.Offset);
-        TimeSpan Seconds() => uint.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
-            ? TimeSpan.FromSeconds(seconds) : throw Invalid();
+        TimeSpan Seconds()
+        {
+            if (!uint.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds))
+            {
+                throw Invalid();
+            }
+
+            return TimeSpan.FromSeconds(seconds);
+        }
+
         ImmutableArray<string> Regions() => [.. value.Split(',', StringSplitOptions.TrimEntries)];
         return (name, table.Locality) switch
         {

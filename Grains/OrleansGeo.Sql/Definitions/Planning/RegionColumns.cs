@@ -66,10 +66,15 @@ internal static class RegionColumns
     }
 
     /// <summary>Returns the region that a constant names.</summary>
-    public static string RegionOf(ExpressionSyntax value, DefinitionCatalog catalog) =>
-        WithoutCasts(value, catalog) is LiteralSyntax { Kind: LiteralKind.String } literal
-            ? catalog.RegionOf(new(literal.Text, IsQuoted: true, literal.Offset))
-            : throw SqlException.Unsupported("a region that is not a quoted name", value.Offset);
+    public static string RegionOf(ExpressionSyntax value, DefinitionCatalog catalog)
+    {
+        if (WithoutCasts(value, catalog) is not LiteralSyntax { Kind: LiteralKind.String } literal)
+        {
+            throw SqlException.Unsupported("a region that is not a quoted name", value.Offset);
+        }
+
+        return catalog.RegionOf(new(literal.Text, IsQuoted: true, literal.Offset));
+    }
 
     public static ExpressionSyntax WithoutCasts(ExpressionSyntax value, DefinitionCatalog catalog) =>
         value is CastSyntax cast && (IsRegionType(cast.Type) || IsTextOrEnum(cast.Type, catalog))

@@ -15,7 +15,12 @@ internal sealed class RegionRuleReader(TableDraft table)
     {
         if (RegionColumns.WithoutCasts(computed, table.Catalog) is not CaseSyntax choice)
         {
-            return computed is LiteralSyntax or CastSyntax ? new([new(RegionOf(computed), [])]) : throw Unsupported(computed);
+            if (computed is not (LiteralSyntax or CastSyntax))
+            {
+                throw Unsupported(computed);
+            }
+
+            return new([new(RegionOf(computed), [])]);
         }
 
         List<RegionCase> cases =
@@ -59,9 +64,19 @@ internal sealed class RegionRuleReader(TableDraft table)
             throw new SqlException(SqlStates.LimitExceeded, $"a computed region can have at most {ValuesMax} values", name.Offset);
         }
 
-        var column = name.Qualifier.IsEmpty ? table.ColumnOf(name.Name) : throw Unsupported(name);
+        if (!name.Qualifier.IsEmpty)
+        {
+            throw Unsupported(name);
+        }
+
+        var column = table.ColumnOf(name.Name);
         var type = RowLayout.TypeOf(column);
-        return type.KeepsOrder ? new(column.Name, [.. constants.Select(ValueOf)]) : throw Unsupported(name);
+        if (!type.KeepsOrder)
+        {
+            throw Unsupported(name);
+        }
+
+        return new(column.Name, [.. constants.Select(ValueOf)]);
 
         // The cast to the column's type may round the constant. Then the rule would match a value that the condition does not.
         Datum ValueOf(ExpressionSyntax constant)
@@ -72,8 +87,12 @@ internal sealed class RegionRuleReader(TableDraft table)
                 new(PlaceKind.Check, table.Spec.Name, [new(column.Name, type.Sql, true)]), context);
             var bound = SchemaExpressions.Bind(constant, ExpressionPlace.OfDefault(type.Sql), context);
             var value = bound.IsImmutable() ? ColumnSpecs.ValueOf(bound, type, constant.Offset, context) : Datum.Null;
-            return context.EvaluateBounded(ExpressionCompiler.Compile(equal, static _ => 0), [type.ToSql(value, context)]).IsTrue
-                ? value : throw SqlException.Unsupported("a value that the column cannot have, in a computed region,", constant.Offset);
+            if (!context.EvaluateBounded(ExpressionCompiler.Compile(equal, static _ => 0), [type.ToSql(value, context)]).IsTrue)
+            {
+                throw SqlException.Unsupported("a value that the column cannot have, in a computed region,", constant.Offset);
+            }
+
+            return value;
         }
     }
 }

@@ -53,14 +53,17 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
         var name = create.Name ?? new Identifier(create.Owner?.Text ?? user, IsQuoted: true, create.Offset);
         CheckName(name);
-        if (!Has(name))
+        if (Has(name))
         {
-            Change(Schemas.Length < DatabaseSchemas.CountMax ? name : throw new SqlException(
-                SqlStates.LimitExceeded, $"a database can have at most {DatabaseSchemas.CountMax} schemas", name.Offset), exists: true);
+            plan.Skip(create.IfNotExists, Exists(name));
+        }
+        else if (Schemas.Length >= DatabaseSchemas.CountMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a database can have at most {DatabaseSchemas.CountMax} schemas", name.Offset);
         }
         else
         {
-            plan.Skip(create.IfNotExists, Exists(name));
+            Change(name, exists: true);
         }
     }
 
@@ -98,7 +101,8 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
                 continue;
             }
 
-            names.Add(catalog.CheckSchema(name) is { } builtIn ? throw builtIn : name);
+            catalog.RequireSchema(name);
+            names.Add(name);
             foreach (var member in MembersOf(name))
             {
                 plan.Cascade(member, $"schema {name.Text}", drop.Cascades, name.Offset);
@@ -126,9 +130,15 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
     private void DropCollations(List<Identifier> schemas, bool cascades)
     {
         var collations = schemas.SelectMany(CollationsOf).ToList();
-        plan.Notices.AddRange(collations.Select(one => cascades ? $"drop cascades to collation {one.Name}" : throw new SqlException(
-            SqlStates.DependentObjects,
-            $"cannot drop schema {one.Schema} because collation {one.Name} depends on it; use CASCADE to drop that too", plan.Offset)));
+        if (!cascades && collations is [var first, ..])
+        {
+            throw new SqlException(
+                SqlStates.DependentObjects,
+                $"cannot drop schema {first.Schema} because collation {first.Name} depends on it; use CASCADE to drop that too",
+                plan.Offset);
+        }
+
+        plan.Notices.AddRange(collations.Select(static one => $"drop cascades to collation {one.Name}"));
         new CollationPlanner(catalog, context, plan).Drop(collations, cascades, schemas.ConvertAll(static one => one.Text));
     }
 

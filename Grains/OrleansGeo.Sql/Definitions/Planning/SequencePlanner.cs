@@ -37,9 +37,8 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                 when catalog.Resolve(alter.Name) is { } name && catalog.HasSequence(name) && catalog.SerialOf(name) is not null:
                 throw new SqlException(SqlStates.AmbiguousAlias, $"several sequences have the name \"{name}\"", alter.Name.Offset);
             case AlterSequenceStatement { NewName: { } next } alter when catalog.FindSerial(alter.Name) is var (table, column):
-                Add(catalog.IsTaken(QualifiedNames.Beside(table.Name, next.Text))
-                    ? throw DefinitionCatalog.Exists(next)
-                    : new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
+                catalog.RequireFree(QualifiedNames.Beside(table.Name, next.Text), next);
+                Add(new SequenceChange.RenameSerial(new(catalog.Database.Name, table.Name), column.Name, next.Text));
                 break;
             case AlterSequenceStatement { NewSchema: null } alter
                 when catalog.FindSerial(alter.Name) is var (table, column)
@@ -138,14 +137,23 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             throw new SqlException(SqlStates.FeatureNotSupported, "cannot move an owned sequence into another schema", schema.Offset);
         }
 
-        if ((catalog.CheckSchema(schema) is { } wrong ? throw wrong : schema.Text) != QualifiedNames.SchemaOf(name))
+        catalog.RequireSchema(schema);
+        if (schema.Text != QualifiedNames.SchemaOf(name))
         {
             Rename(sequence, QualifiedNames.Join(schema.Text, QualifiedNames.LocalOf(name)), schema.Offset);
         }
     }
 
-    private void Rename(TableInfo sequence, string name, int offset) => new AlterTablePlanner(StepsOf(sequence.Spec)).Rename(
-        catalog.IsTaken(name) ? throw DefinitionCatalog.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, offset)) : name);
+    private void Rename(TableInfo sequence, string name, int offset)
+    {
+        var planner = new AlterTablePlanner(StepsOf(sequence.Spec));
+        if (catalog.IsTaken(name))
+        {
+            throw DefinitionCatalog.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, offset));
+        }
+
+        planner.Rename(name);
+    }
 
     private void SetOwner(string sequence, SequenceOwner? owner)
     {
@@ -166,8 +174,12 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
         var column = new TableDraft(catalog, table, context).ColumnOf(columnName);
         var owned = catalog.Objects.FindSequence(column.OwnedSequence);
-        return column.Sequence is null && (owned?.Spec.Name ?? sequence) == sequence ? (table.Name, column.Name)
-            : throw SqlException.Unsupported("a second sequence that a column owns", columnName.Offset);
+        if (column.Sequence is not null || (owned?.Spec.Name ?? sequence) != sequence)
+        {
+            throw SqlException.Unsupported("a second sequence that a column owns", columnName.Offset);
+        }
+
+        return (table.Name, column.Name);
     }
 
     private void RestartSerial(AlterSequenceStatement alter, TableSpec table, ColumnSpec column)
@@ -179,10 +191,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                 : "moving an owned sequence to another schema", alter.Offset);
         }
 
-        var value = restart.Value ?? column.Sequence!.Start;
-        StepsOf(table).Alter(ColumnDefinitions.CheckRestart(column, value) is { } invalid
-            ? throw new SqlException(SqlStates.InvalidParameterValue, invalid.Detail, alter.Offset)
-            : new TableAlteration.RestartSequence(column.Name, value));
+        StepsOf(table).Alter(ColumnPlanner.RestartOf(column, restart.Value, alter.Offset));
     }
 
     private void Drop(DropSequenceStatement drop)

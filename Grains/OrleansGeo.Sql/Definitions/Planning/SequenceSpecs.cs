@@ -37,14 +37,22 @@ internal static class SequenceSpecs
             : restart < min || restart > max ? $"RESTART value ({restart}) must be between {min} and {max}"
             : cache < 1 ? $"CACHE ({cache}) must be greater than zero"
             : null;
-        return mistake is not null ? throw new SqlException(SqlStates.InvalidParameterValue, mistake, offset)
-            : cache > int.MaxValue ? throw SqlException.Unsupported($"a CACHE above {int.MaxValue}", offset)
-            : (before ?? new(CounterName, DatumType.Int64, Nullable: false)) with
-            {
-                SqlType = type.ToString(),
-                Sequence = new(SequenceKind.ByDefault, start, increment, (int)cache),
-                SequenceLimits = new(min, max, options.Cycles ?? former?.Cycles ?? false),
-                SequenceRestart = restart,
-            };
+        if (mistake is not null)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, mistake, offset);
+        }
+
+        if (cache > int.MaxValue)
+        {
+            throw SqlException.Unsupported($"a CACHE above {int.MaxValue}", offset);
+        }
+
+        return (before ?? new(CounterName, DatumType.Int64, Nullable: false)) with
+        {
+            SqlType = type.ToString(),
+            Sequence = new(SequenceKind.ByDefault, start, increment, (int)cache),
+            SequenceLimits = new(min, max, options.Cycles ?? former?.Cycles ?? false),
+            SequenceRestart = restart,
+        };
     }
 }

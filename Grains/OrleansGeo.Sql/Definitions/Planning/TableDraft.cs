@@ -30,10 +30,20 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public SqlException Exists(Identifier column) =>
         new(SqlStates.DuplicateColumn, $"column \"{column.Text}\" of relation \"{LocalName}\" already exists", column.Offset);
 
-    public void AddColumn(ColumnSpec column, int offset) => Spec =
-        FindColumn(column.Name) is not null ? throw Exists(new(column.Name, IsQuoted: true, offset))
-        : Spec.Columns.Length < GeoLimits.ColumnsMax ? Spec with { Columns = Spec.Columns.Add(column) }
-        : throw new SqlException(SqlStates.TooManyColumns, $"tables can have at most {GeoLimits.ColumnsMax} columns", offset);
+    public void AddColumn(ColumnSpec column, int offset)
+    {
+        if (FindColumn(column.Name) is not null)
+        {
+            throw Exists(new(column.Name, IsQuoted: true, offset));
+        }
+
+        if (Spec.Columns.Length >= GeoLimits.ColumnsMax)
+        {
+            throw new SqlException(SqlStates.TooManyColumns, $"tables can have at most {GeoLimits.ColumnsMax} columns", offset);
+        }
+
+        Spec = Spec with { Columns = Spec.Columns.Add(column) };
+    }
 
     /// <summary>Returns a new column whose sequence gets a number if its usual name is taken, as in PostgreSQL.</summary>
     public ColumnSpec WithFreeSequenceName(ColumnSpec column)
@@ -127,9 +137,15 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         role switch { IndexRole.PrimaryKey => "pkey", IndexRole.Unique => "key", _ => "idx" },
         one => HasRelation(one) || HasConstraint(one));
 
-    public void AddIndex(IndexSpec index, int offset) => Spec = Spec.Indexes.Length < GeoLimits.IndexesMax
-        ? Spec with { Indexes = Spec.Indexes.Add(index) }
-        : throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.IndexesMax} indexes", offset);
+    public void AddIndex(IndexSpec index, int offset)
+    {
+        if (Spec.Indexes.Length >= GeoLimits.IndexesMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.IndexesMax} indexes", offset);
+        }
+
+        Spec = Spec with { Indexes = Spec.Indexes.Add(index) };
+    }
 
     public SqlException SecondPrimaryKey(int offset) =>
         new(SqlStates.InvalidTableDefinition, $"multiple primary keys for table \"{LocalName}\" are not allowed", offset);
@@ -145,12 +161,30 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     public bool HasConstraint(string name) => HasConstraint(Spec, name);
 
-    public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? name.Text : throw new SqlException(
-        SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{LocalName}\" already exists", name.Offset);
+    public string FreeConstraintName(Identifier name)
+    {
+        if (HasConstraint(name.Text))
+        {
+            throw new SqlException(
+                SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{LocalName}\" already exists", name.Offset);
+        }
 
-    public string FreeRelationName(Identifier name) =>
-        HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name) : name.Text;
+        return name.Text;
+    }
 
-    public string FreeIndexName(Identifier name, IndexRole role) => HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name)
-        : role == IndexRole.Index ? name.Text : FreeConstraintName(name);
+    public string FreeRelationName(Identifier name)
+    {
+        if (HasRelation(name.Text))
+        {
+            throw DefinitionCatalog.Exists(name);
+        }
+
+        return name.Text;
+    }
+
+    public string FreeIndexName(Identifier name, IndexRole role)
+    {
+        var free = FreeRelationName(name);
+        return role == IndexRole.Index ? free : FreeConstraintName(name);
+    }
 }

@@ -58,13 +58,17 @@ internal sealed class CatalogRoutines
         {
             var tokens = new TokenCursor(text);
             var reference = RoutineParser.ParseReference(tokens, "routine");
-            return tokens.Current.Kind == TokenKind.End ? Find(reference, path)?.Oid : throw tokens.Unexpected();
+            tokens.ExpectEnd();
+            return Find(reference, path)?.Oid;
+        }
+        catch (SqlException error) when (error.State is SqlStates.UndefinedFunction or SqlStates.SyntaxError)
+        {
+            return null;
         }
         catch (SqlException error)
         {
             // The offset of the error is not a place in the statement.
-            return error.State is SqlStates.UndefinedFunction or SqlStates.SyntaxError ? null
-                : throw new SqlException(error.State, error.Message);
+            throw new SqlException(error.State, error.Message);
         }
     }
 

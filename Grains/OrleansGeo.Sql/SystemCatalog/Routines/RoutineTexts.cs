@@ -14,9 +14,18 @@ internal sealed class RoutineTexts(CatalogRoutine routine, CatalogSnapshot catal
 
     public string? Result => routine.Syntax.IsProcedure ? null : RoutinePrinter.ResultOf(Shown);
 
-    public string Definition => routine.Syntax.Aggregate is not null
-        ? throw new SqlException(SqlStates.WrongObjectType, $"\"{routine.Syntax.Name}\" is an aggregate function")
-        : RoutinePrinter.Print(Shown, catalog.Path.MeansTemporary(routine.Schema) ? TemporaryNames.Alias : routine.Schema);
+    public string Definition
+    {
+        get
+        {
+            if (routine.Syntax.Aggregate is not null)
+            {
+                throw new SqlException(SqlStates.WrongObjectType, $"\"{routine.Syntax.Name}\" is an aggregate function");
+            }
+
+            return RoutinePrinter.Print(Shown, catalog.Path.MeansTemporary(routine.Schema) ? TemporaryNames.Alias : routine.Schema);
+        }
+    }
 
     private IEnumerable<long> Overloads => catalog.Objects.Routines.OnPath(routine.Syntax.Name, catalog.Path).Select(static one => one.Oid);
 

@@ -44,8 +44,16 @@ internal sealed class DomainPlanner(TypeSteps steps)
 
     private static bool Has(DomainType domain, string check) => domain.Rules.Checks.Any(one => one.Name == check);
 
-    private static string FreeName(DomainType domain, Identifier name) => !Has(domain, name.Text) ? name.Text : throw new SqlException(
-        SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for domain \"{domain.Identity.Name}\" already exists", name.Offset);
+    private static string FreeName(DomainType domain, Identifier name)
+    {
+        if (Has(domain, name.Text))
+        {
+            throw new SqlException(
+                SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for domain \"{domain.Identity.Name}\" already exists", name.Offset);
+        }
+
+        return name.Text;
+    }
 
     private static DomainRules WithName(DomainType domain, DomainCheck check, Identifier name) => domain.Rules with
     {
@@ -74,9 +82,12 @@ internal sealed class DomainPlanner(TypeSteps steps)
             : DefinitionNames.Generated(domain.Identity.Name, [], "check", one => Has(domain, one));
         var (text, _) = Store(check.Condition, TypeDeclarations.PlaceOfCheck(domain.Base));
         var added = TypeDeclarations.CheckOf(name, text, domain.Base);
-        return added.Bound.Contains(static node => TimeUses.Of(node) != TimeUse.None)
-            ? throw SqlException.Unsupported("a check of a domain that depends on TimeZone, DateStyle or IntervalStyle", check.Offset)
-            : domain.Rules with { Checks = domain.Rules.Checks.Add(added) };
+        if (added.Bound.Contains(static node => TimeUses.Of(node) != TimeUse.None))
+        {
+            throw SqlException.Unsupported("a check of a domain that depends on TimeZone, DateStyle or IntervalStyle", check.Offset);
+        }
+
+        return domain.Rules with { Checks = domain.Rules.Checks.Add(added) };
     }
 
     private string? DefaultOf(WrittenExpression written, SqlType baseType) =>

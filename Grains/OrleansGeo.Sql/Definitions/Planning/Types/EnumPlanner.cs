@@ -34,13 +34,26 @@ internal sealed class EnumPlanner(TypeSteps steps)
 
         // Older nodes cannot read origins.
         next = steps.Catalog.Version >= ClusterVersion.Fourth ? next : new(next.Identity, next.Labels);
-        steps.Redefine(record, type.Labels.Contains(rename.Next) ? throw Exists(rename.Next) : next);
+        if (type.Labels.Contains(rename.Next))
+        {
+            throw Exists(rename.Next);
+        }
+
+        steps.Redefine(record, next);
         new LabelRewrites(steps, type, next, rename).Add(record);
     }
 
-    private int PositionOf(EnumType type, string label) => type.Labels.IndexOf(label) is >= 0 and var position ? position
-        : throw new SqlException(
-            SqlStates.InvalidParameterValue, $"\"{ValueLimits.Excerpt(label)}\" is not an existing enum label", steps.Plan.Offset);
+    private int PositionOf(EnumType type, string label)
+    {
+        var position = type.Labels.IndexOf(label);
+        if (position < 0)
+        {
+            throw new SqlException(
+                SqlStates.InvalidParameterValue, $"\"{ValueLimits.Excerpt(label)}\" is not an existing enum label", steps.Plan.Offset);
+        }
+
+        return position;
+    }
 
     private SqlException Exists(string label) =>
         new(SqlStates.DuplicateObject, $"enum label \"{label}\" already exists", steps.Plan.Offset);

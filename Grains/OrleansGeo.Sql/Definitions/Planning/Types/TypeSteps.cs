@@ -36,7 +36,12 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
             throw new SqlException(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a domain", name.Offset);
         }
 
-        return type is not null ? record : throw SqlException.Unsupported("a change of a built-in type or of a row type", name.Offset);
+        if (type is null)
+        {
+            throw SqlException.Unsupported("a change of a built-in type or of a row type", name.Offset);
+        }
+
+        return record;
     }
 
     public static SqlException Missing(DefinitionCatalog catalog, TableSyntax name) => catalog.CheckQualifier(name.Schema)
@@ -46,8 +51,12 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
     public TypeIdentity IdentityOf(TableSyntax name)
     {
         var stored = FreeName(catalog.NewNameOf(name));
-        return TemporaryNames.IsTable(stored) ? throw SqlException.Unsupported("a temporary type", name.Offset)
-            : new(QualifiedNames.SchemaOf(stored), name.Name.Text, Oid: 0);
+        if (TemporaryNames.IsTable(stored))
+        {
+            throw SqlException.Unsupported("a temporary type", name.Offset);
+        }
+
+        return new(QualifiedNames.SchemaOf(stored), name.Name.Text, Oid: 0);
     }
 
     public void Create(DefinedType type)
@@ -69,10 +78,22 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
             throw Exists(new(QualifiedNames.LocalOf(stored), IsQuoted: true, plan.Offset));
         }
 
-        return catalog.IsTaken(stored) ? throw SqlException.Unsupported("a type with the name of an index or sequence", plan.Offset)
-            : stored;
+        if (catalog.IsTaken(stored))
+        {
+            throw SqlException.Unsupported("a type with the name of an index or sequence", plan.Offset);
+        }
+
+        return stored;
     }
 
-    private DefinedType Limited(DefinedType type) => type.Declaration.Length <= DefinitionCharsMax ? type : throw new SqlException(
-        SqlStates.LimitExceeded, $"the definition of a type can have at most {DefinitionCharsMax} characters", plan.Offset);
+    private DefinedType Limited(DefinedType type)
+    {
+        if (type.Declaration.Length > DefinitionCharsMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"the definition of a type can have at most {DefinitionCharsMax} characters", plan.Offset);
+        }
+
+        return type;
+    }
 }
