@@ -43,6 +43,9 @@ internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable =
     /// <summary>The distance between two numbers of the column's sequence; zero if it has none.</summary>
     public long SequenceIncrement { get; init; }
 
+    /// <summary>True if its default may come from a sequence object that it owns. The direction of that sequence is not known.</summary>
+    public bool MayOwnSequence { get; init; }
+
     /// <summary>The part of the spelling of a value that the column keeps.</summary>
     public ValueForm Form => ValueForms.Of(Declared?.Name);
 

@@ -13,20 +13,28 @@ internal readonly record struct ImportedNumber(string Column, long Value)
     public static ImportedNumber[] Find(RowFile file, IEnumerable<FileRow> rows, ImportOptions options, CancellationToken cancellation)
     {
         var columns = file.Table.Columns;
-        var last = new SortedDictionary<int, long>();
-        var hasNumbers = options.Mode != "increment"
-            && columns.Where((one, at) => one.SequenceIncrement != 0 && file.SourceOf(at) is not null).Any();
+        var found = new SortedDictionary<int, (long Min, long Max)>();
+        var hasNumbers = options.Mode != "increment" && columns.Where((one, at) => IsNumbered(one) && file.SourceOf(at) is not null).Any();
         foreach (var (position, value) in (hasNumbers ? rows : []).SelectMany(static row => row.Values))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (value.Type == DatumType.Int64 && columns[position] is { SequenceIncrement: not 0 } column && Fits(column, value.AsInt64()))
+            if (value.Type == DatumType.Int64 && IsNumbered(columns[position]) && Fits(columns[position], value.AsInt64()))
             {
-                var known = last.GetValueOrDefault(position, value.AsInt64());
-                last[position] = column.SequenceIncrement > 0 ? Math.Max(known, value.AsInt64()) : Math.Min(known, value.AsInt64());
+                var (min, max) = found.GetValueOrDefault(position, (long.MaxValue, long.MinValue));
+                found[position] = (Math.Min(min, value.AsInt64()), Math.Max(max, value.AsInt64()));
             }
         }
 
-        return [.. last.Select(one => new ImportedNumber(columns[one.Key].Name, one.Value))];
+        return [.. found.SelectMany(one => LastOf(columns[one.Key], one.Value.Min, one.Value.Max))];
+    }
+
+    private static bool IsNumbered(FileColumn column) => column.SequenceIncrement != 0 || column.MayOwnSequence;
+
+    // A sequence never moves back. So if its direction is not known, it is moved past both ends.
+    private static IEnumerable<ImportedNumber> LastOf(FileColumn column, long min, long max)
+    {
+        long[] ends = column.SequenceIncrement switch { > 0 => [max], < 0 => [min], _ => [max, min] };
+        return ends.Distinct().Select(end => new ImportedNumber(column.Name, end));
     }
 
     // The store refuses a row with another number, which must not exhaust the sequence.

@@ -172,6 +172,9 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>True for a write with which the store itself moves or converts a row. It is not sent to other nodes.</summary>
     internal bool SkipsTriggers { get; init; }
 
+    /// <summary>True if SQL has bound the expressions in the definition that the request has. It is not sent to other processes.</summary>
+    internal bool IsBoundBySql { get; init; }
+
     /// <summary>The foreign keys that were removed for the drop of a table. This value is not sent to other processes.</summary>
     internal IReadOnlyList<RemovedForeignKey>? RemovedForeignKeys { get; init; }
 

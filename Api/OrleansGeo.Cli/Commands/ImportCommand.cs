@@ -109,6 +109,10 @@ internal static class ImportCommand
                 session.WriteMessage(last.Note);
             }
         }
+        catch (CommandFailedException shared) when (shared.ProblemCode == "bad-sequence")
+        {
+            // The description of a table does not tell whether a column owns the sequence in its default. Another one is not moved.
+        }
         catch (CommandFailedException missing) when (missing.ProblemCode == "unknown-path")
         {
             session.WriteMessage($"The node has an earlier version, which cannot move the sequence of {last.Column}. "

@@ -31,6 +31,7 @@ internal sealed class TableSchema
                 IsMaintained = IsMaintained(column),
                 Declared = column.Has("sqlType") ? DeclaredType.Parse(column.Text("sqlType")) : null,
                 SequenceIncrement = column.Has("sequence") ? column.GetProperty("sequence").GetProperty("increment").GetInt64() : 0,
+                MayOwnSequence = column.Text("defaultExpression").StartsWith("nextval(", StringComparison.Ordinal),
                 FormerNames = [.. column.Items("formerNames").Select(static former => former.GetString()!)],
             }),
         ];

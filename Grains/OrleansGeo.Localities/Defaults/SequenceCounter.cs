@@ -229,10 +229,12 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
 
         // Released builds and rewrites of rows do not record that the sequence of a column was set to begin at its first value.
         var next = await core.Reservations.TakeBackAsync(scope, Key, stored);
-        var (last, (min, max)) = (next - Sequence.Increment, BoundsOf(table.Spec.Columns[position]));
-        return Limits is null && (next == First || (Sequence.Increment > 0 ? last < min : last > max)) ? ((long)next, false, null)
-            : (Limits is null ? (long)Math.Clamp(last, min, max) : ValueAt(last), true, null);
+        var (last, isCalled) = LastBefore(next, Limits is null ? First : null);
+        return (last, isCalled, null);
     }
+
+    /// <summary>Returns the same for the pending write of a transaction that has restarted the sequence.</summary>
+    public (long Last, bool IsCalled) LastOfRestarted(byte[] row) => LastBefore(Decode(row), Sequence.Start);
 
     public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
 
@@ -243,6 +245,14 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     private static GeoError ErrorOf(CallEnd end) => end.Error ?? CatalogReader.Unexpected(end.Outcome);
 
     private long ValueAt(decimal next) => Limits?.ValueAt(next, Sequence.Increment) ?? (long)next;
+
+    // The first value is null if the counter is known to have handed out a value.
+    private (long Last, bool IsCalled) LastBefore(decimal next, long? first)
+    {
+        var (last, (min, max)) = (next - Sequence.Increment, BoundsOf(table.Spec.Columns[position]));
+        return first is not null && (next == first || (Sequence.Increment > 0 ? last < min : last > max)) ? ((long)next, false)
+            : (Limits is null ? (long)Math.Clamp(last, min, max) : ValueAt(last), true);
+    }
 
     private byte[] RowOf(decimal next, bool isUncalled) =>
         !isUncalled ? Encode(next)

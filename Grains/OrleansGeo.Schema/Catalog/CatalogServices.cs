@@ -57,9 +57,9 @@ internal sealed class CatalogServices
             Changes.CreateDatabaseAsync(scope, request.Spec));
         handlers.Add<SetSessionDefault, DatabaseInfo>("set-session-default", new SessionDefaultChanges(Commit, Changes).SetAsync);
         handlers.Add("create-table", (RequestState scope, CreateTable request) =>
-            Changes.CreateTableAsync(scope, request.Database, request.Spec));
+            Changes.CreateTableAsync(scope, request.Database, RequestedSpecs.Of(request.Spec, scope.Options)));
         handlers.Add("change-table", (RequestState scope, ChangeTable request) =>
-            Changes.ChangeTableAsync(scope, request.Table, request.Change));
+            Changes.ChangeTableAsync(scope, request.Table, RequestedSpecs.Of(request.Change, scope.Options)));
         handlers.Add("alter-table", (RequestState scope, AlterTable request) =>
             Alterations.AlterAsync(scope, request.Table, request.Alteration));
         handlers.Add<AdvanceSequence, AdvancedSequence>("advance-sequence", new SequenceAdvance(_core, Reader).RunAsync);

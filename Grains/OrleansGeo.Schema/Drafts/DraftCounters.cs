@@ -27,7 +27,7 @@ internal sealed class DraftCounters(GatewayServices core, DraftServices services
             scope.AddTable(former.Table);
         }
 
-        var (last, isCalled, error) = await former.ReadLastAsync(scope);
+        var (last, isCalled, error) = await ReadLastAsync(scope, former);
         if (error is not null)
         {
             return (null, error);
@@ -40,5 +40,17 @@ internal sealed class DraftCounters(GatewayServices core, DraftServices services
 
         // An attempt that arrives late must not set the counter back.
         return (null, await counter.SetAsync(scope, counter.NextAfter(last, isCalled), onlyIfUnused: true, isUncalled: !isCalled));
+    }
+
+    // After RESTART IDENTITY, the transaction counts on its own until it commits.
+    private async Task<(long Last, bool IsCalled, GeoError? Error)> ReadLastAsync(RequestState scope, SequenceCounter former)
+    {
+        if (draft.Transaction.Writes.Find(former.Key) is not { Value: { } restarted })
+        {
+            return await former.ReadLastAsync(scope);
+        }
+
+        var (last, isCalled) = former.LastOfRestarted(restarted);
+        return (last, isCalled, null);
     }
 }

@@ -89,18 +89,7 @@ internal sealed class NameUpdates(CatalogEdits edits, ObjectGraph before, string
                 : new(link.Kind, place.Record, place.Id, QualifiedNames.Join(routine.Schema, routine.Syntax.Name));
         }
 
-        if (link.Kind != LinkKind.Sequence || Objects.FindRecord(link.Record) is not { } record)
-        {
-            return link;
-        }
-
-        return record.Spec.Columns.ElementAtOrDefault(record.ColumnIds.IndexOf(link.Part)) switch
-        {
-            _ when link.Part == ObjectUse.Whole => link with { Name = record.Spec.Name },
-            { Sequence: not null } column => SerialLinks.To(record, column.Name),
-            { } column when Objects.FindSequence(column.OwnedSequence) is { } owned => new(link.Kind, owned.Id, Part: 0, owned.Spec.Name),
-            _ => link,
-        };
+        return SerialLinks.Find(link, Objects) ?? link;
     }
 
     private TableInfo WithMovedFunctions(TableInfo user)

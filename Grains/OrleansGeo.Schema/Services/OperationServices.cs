@@ -58,7 +58,7 @@ internal sealed class OperationServices
         handlers.Add("move-table", (RequestState scope, MoveTable request) => MoveAsync(
             scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move)));
         handlers.Add("work-on-index", (RequestState scope, WorkOnIndex request) =>
-            _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, request.Work)));
+            _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, RequestedSpecs.Of(request.Work, scope.Options))));
         AddValidations(new(core, reader, commit, fences), handlers);
         handlers.Add("delete-rows", (RequestState scope, DeleteRows request) =>
             _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows)));
@@ -82,7 +82,7 @@ internal sealed class OperationServices
         handlers.Add("forbid-null", (RequestState scope, ForbidNull request) =>
             _operations.AnswerAsync(scope, requests.ForbidNullAsync(scope, request.Table, request.Column)));
         handlers.Add("add-check", (RequestState scope, AddCheck request) =>
-            _operations.AnswerAsync(scope, requests.AddCheckAsync(scope, request.Table, request.Check)));
+            _operations.AnswerAsync(scope, requests.AddCheckAsync(scope, request.Table, RequestedSpecs.Of(request.Check, scope.Options))));
         handlers.Add("add-foreign-key", (RequestState scope, AddForeignKey request) =>
             _operations.AnswerAsync(scope, requests.AddForeignKeyAsync(scope, request.Table, request.Key)));
         handlers.Add("validate-foreign-key", (RequestState scope, ValidateForeignKey request) =>

@@ -130,20 +130,14 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     }
 
     // Tables that are closed one after the other can each wait for a transaction that waits for the other.
-    private Task<GeoError?> ReplaceAsync(RequestState scope, RowWork.Replace work, CatalogEdits edits)
+    private Task<GeoError?> ReplaceAsync(RequestState scope, RowWork.Replace work, CatalogEdits edits, DraftEvaluator evaluate)
     {
         var (now, region) = (_now, scope.Options.Region ?? _core.Host.Self.Region);
         var along = IsLastStatement ? edits.Changed.Keys
             : edits.Work.OfType<RowWork.Replace>().Where(static other => !other.CopiesRows).Select(static other => other.Former.Id);
         ImmutableArray<byte> secret = [.. _core.RandomId(), .. _core.Host.TokenSecret.Span];
-        return new DraftReplacement(_core, sql.Drafts, draft, work, EvaluateAsync)
+        return new DraftReplacement(_core, sql.Drafts, draft, work, evaluate)
             .RunAsync(scope, along, random => DefinitionRunner.ContextOf(now, region, _times, random, secret));
-    }
-
-    private async Task<GeoError?> EvaluateAsync(RequestState scope, int rows, Func<TreeEvaluation, ValueTask> work)
-    {
-        var error = await new WriteTriggers(sql, scope.Fork(), draft.Transaction, _connection).EvaluateAsync(rows, work);
-        return error is { Code: TriggerErrors.Code } ? DraftServices.Violation(error.Facts![SqlFacts.State], error.Detail) : error;
     }
 
     private async Task RequireVersionAsync(RequestState scope, CatalogEdits edits)
@@ -190,15 +184,16 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         transaction.Writes = transaction.Writes.With(deferred);
         transaction.Databases = transaction.Databases.Then(edits.Databases);
         draft.UpdateTransaction();
+        var calls = new DraftCalls(sql, draft, before.Definitions, edits.Changed.Values, _connection);
         foreach (var (work, step) in edits.Work.Zip(causes))
         {
-            var validations = new DraftValidations(_core, sql.Drafts, draft, _holds, EvaluateAsync);
+            var validations = new DraftValidations(_core, sql.Drafts, draft, _holds, calls.EvaluateAsync);
             var error = await (work switch
             {
                 RowWork.TestRows test when IsEnforced(test, step) => validations.TestEnforcedAsync(scope, test),
                 RowWork.TestRows test => validations.TestAsync(scope, test),
                 RowWork.ContinueCounter next => new DraftCounters(_core, sql.Drafts, draft, _holds).ContinueAsync(scope, next),
-                RowWork.Replace replace => ReplaceAsync(scope, replace, edits),
+                RowWork.Replace replace => ReplaceAsync(scope, replace, edits, calls.EvaluateAsync),
                 _ => new DraftIndexes(_core, sql.Drafts, draft, _holds).BuildAsync(scope, (RowWork.BuildIndex)work),
             });
             if (error is not null)

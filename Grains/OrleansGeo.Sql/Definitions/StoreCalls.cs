@@ -36,6 +36,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         {
             Timeout = remaining < _scope.Options.Timeout ? remaining : _scope.Options.Timeout,
             IdempotencyKey = name is null ? null : KeyOf(name),
+            IsBoundBySql = true,
             DroppedId = step?.DroppedId,
             RemovedForeignKeys = step?.RemovedForeignKeys,
             LockTimeout = request.LockTimeout,

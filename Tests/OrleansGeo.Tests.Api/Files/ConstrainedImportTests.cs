@@ -21,6 +21,21 @@ public sealed class ConstrainedImportTests(FileCluster cluster) : IClassFixture<
         Assert.Equal([$"{next}"], await cluster.QueryAsync($"INSERT INTO {table} (id) VALUES ('new') RETURNING n"));
     }
 
+    [Theory]
+    [InlineData(false, "INCREMENT 2", "7,3", 9)]
+    [InlineData(true, "INCREMENT 2", "7,3", 9)]
+    [InlineData(true, "INCREMENT -1 MINVALUE -99", "-6,50", -7)]
+    [InlineData(false, "OWNED BY NONE", "7", 1)]
+    [InlineData(true, "OWNED BY NONE", "7", 1)]
+    public async Task Altered_serial_continues_after_the_imported_numbers_if_its_column_owns_it(
+        bool isGeo, string change, string numbers, int next)
+    {
+        var table = await cluster.CreateAsync("id text PRIMARY KEY, n serial");
+        await cluster.RunAsync($"ALTER SEQUENCE {table}_n_seq {change}");
+        await ImportAsync(isGeo, table, "id,n\n" + string.Concat(numbers.Split(',').Select(static n => $"a{n},{n}\n")));
+        Assert.Equal([$"{next}"], await cluster.QueryAsync($"INSERT INTO {table} (id) VALUES ('new') RETURNING n"));
+    }
+
     [Fact]
     public async Task Import_notes_a_moved_sequence_and_never_moves_one_back()
     {

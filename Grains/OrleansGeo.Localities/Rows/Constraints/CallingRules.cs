@@ -5,7 +5,7 @@ namespace OrleansGeo.Localities;
 /// <summary>
 /// The generated columns and the checks of a table that only the runner of SQL can evaluate, because they call a user's function or read
 /// the session or the clock. The plan of a statement has them as its own expressions. Every other write takes the way of a write with
-/// triggers, and calls <see cref="CompleteAsync"/> after these. Pure. See docs/adr/0093.
+/// triggers, and calls <c>CompleteAsync</c> after these. Pure. See docs/adr/0093.
 /// </summary>
 /// <param name="layout">The table.</param>
 /// <param name="checks">The checks, with those that read such a generated column.</param>
@@ -37,14 +37,25 @@ internal sealed class CallingRules(RowLayout layout, ImmutableArray<BoundCheck> 
     public bool Tests(int position) => checks.Any(check => check.Condition.ColumnIds().Contains(position));
 
     /// <summary>Computes the generated columns of a whole row, which is given by position, and then tests it.</summary>
+    /// <exception cref="SqlException">An expression fails.</exception>
+    public ValueTask<RowViolation?> CompleteAsync(Datum[] row, TreeEvaluation sql) => CompleteAsync(row, sql, static _ => false, checks);
+
+    /// <summary>Does the same with only some of the rules.</summary>
     /// <param name="row">The row.</param>
     /// <param name="sql">Evaluates the trees.</param>
-    /// <param name="only">The checks to make; null for all.</param>
+    /// <param name="hasValue">Tells the positions of the columns that keep the values which the row has.</param>
+    /// <param name="only">The checks to make.</param>
     /// <exception cref="SqlException">An expression fails.</exception>
-    public async ValueTask<RowViolation?> CompleteAsync(Datum[] row, TreeEvaluation sql, ImmutableArray<BoundCheck>? only = null)
+    public async ValueTask<RowViolation?> CompleteAsync(
+        Datum[] row, TreeEvaluation sql, Predicate<int> hasValue, ImmutableArray<BoundCheck> only)
     {
         foreach (var (position, value) in _generated)
         {
+            if (hasValue(position))
+            {
+                continue;
+            }
+
             row[position] = layout.Types[position].Store(await sql.EvaluateAsync(value, layout, row));
             if (row[position].IsNull && !layout.AcceptsNull(position))
             {
@@ -57,7 +68,7 @@ internal sealed class CallingRules(RowLayout layout, ImmutableArray<BoundCheck> 
             return failure;
         }
 
-        foreach (var check in PlantedBug.Is(BugSkipsChecks) ? [] : only ?? checks)
+        foreach (var check in PlantedBug.Is(BugSkipsChecks) ? [] : only)
         {
             if ((await sql.EvaluateAsync(check.Condition, layout, row)).IsFalse)
             {

@@ -15,6 +15,25 @@ internal sealed class LeftOutParts
         return detached;
     }
 
+    /// <summary>
+    /// Returns a record without the defaults and checks that have some trees. A function keeps the texts of its defaults, which are then
+    /// bound at each call, like its body.
+    /// </summary>
+    public TableInfo RemoveExpressions(TableInfo record, Func<ExpressionTree, bool> isRemoved)
+    {
+        var spec = record.Spec;
+        _names.AddRange(spec.Columns.Where(one => Has(one.Tree)).Select(one => $"default of column {one.Name} of {spec.Name}"));
+        _names.AddRange(spec.Checks.Where(one => Has(one.Tree)).Select(one => $"check {one.Name} of {spec.Name}"));
+        var rest = spec with
+        {
+            Columns = [.. spec.Columns.Select(one => Has(one.Tree) ? one with { DefaultFunction = null, Tree = null } : one)],
+            Routines = [.. spec.Routines.Select(one => one.Defaults.Any(isRemoved) ? one with { Defaults = [] } : one)],
+        };
+        return ConstraintRules.Without(record with { Spec = rest }, check => Has(check.Tree));
+
+        bool Has(ExpressionTree? tree) => tree is not null && isRemoved(tree);
+    }
+
     /// <summary>Returns a table without some of its indexes.</summary>
     public TableInfo RemoveIndexes(TableInfo table, IndexSpec[] indexes)
     {

@@ -107,7 +107,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             IsSameDatabase = true,
         };
         var outdated = IndexedFunctions.FindOutdated(original.Spec, findFormer, ObjectGraph.Of(core.View, name.Database).FindRecord);
-        original = uses.Complete([plan.LeftOut.RemoveIndexes(plan.LeftOut.Detach(original, along: []), outdated)])[0];
+        original = uses.Complete([plan.LeftOut.RemoveIndexes(plan.LeftOut.Detach(original, along: []), outdated)], plan.LeftOut)[0];
         error ??= RowlessObjects.CheckIsTable(original.Spec) ?? await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
         error ??= uses.Check(plan.Records);
@@ -123,10 +123,10 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     // Under its own name a table is for use, so it must not lose an index. Under another name it is a copy.
     private static List<TableInfo> Complete(Plan plan, List<TableInfo> chosen, Func<TableInfo, bool> isCopy, out GeoError? error)
     {
-        var along = chosen.Select(static one => one.Id).ToHashSet();
+        var along = chosen.Select(static one => one.Identity).ToHashSet();
         var copies = chosen.Where(isCopy).Select(static one => one.Identity).ToHashSet();
         var records = plan.Uses.Complete(
-            chosen.ConvertAll(one => isCopy(one) ? plan.LeftOut.Detach(one, along, plan.Uses.ShowsOnly(one, copies)) : one));
+            chosen.ConvertAll(one => isCopy(one) ? plan.LeftOut.Detach(one, along, plan.Uses.ShowsOnly(one, copies)) : one), plan.LeftOut);
         error = records.Where(one => !isCopy(one))
             .SelectMany(plan.Uses.FindOutdatedIndexes, static (one, index) => IndexedFunctions.Refusal(one.Spec, index)).FirstOrDefault();
         return records.ConvertAll(one => plan.LeftOut.RemoveIndexes(one, plan.Uses.FindOutdatedIndexes(one)));

@@ -19,9 +19,15 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     private readonly Dictionary<long, TableInfo> _present = [];
 
     /// <summary>Returns the chosen records, and then those that must be restored with them.</summary>
-    public List<TableInfo> Complete(IEnumerable<TableInfo> chosen)
+    /// <param name="chosen">The chosen records.</param>
+    /// <param name="leftOut">Removes the expressions whose sequences are neither restored nor present.</param>
+    public List<TableInfo> Complete(IEnumerable<TableInfo> chosen, LeftOutParts leftOut)
     {
         var records = ObjectUses.WithNeeded(chosen, Resolve);
+        var restored = records.Select(static one => one.Identity).ToHashSet();
+
+        // A serial that was detached since has a record of its own, which must be resolved too.
+        records = ObjectUses.WithNeeded(records.Select(one => LinkSequences(one, restored, leftOut)), Resolve);
         var ofRegions = records.Select(static one => RegionTypes.EnumOf(one.Spec, one.Spec.Locality)).OfType<EnumType>()
             .Select(static type => type.Identity.Oid).ToHashSet();
         return ofRegions.Count == 0 ? records : records.ConvertAll(one => one with { Spec = TypeCopies.Change(one.Spec, Next) });
@@ -85,6 +91,17 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
 
     private static int? TriggerFunctionIn(TableSpec record) =>
         StoredRoutines.In(record).FirstOrDefault(static one => one.Syntax.Result is { IsTrigger: true })?.Id;
+
+    private TableInfo LinkSequences(TableInfo record, HashSet<long> restored, LeftOutParts leftOut)
+    {
+        var rest = leftOut.RemoveExpressions(record, tree => tree.Links.Select(TableExpression.LinkOf).Any(IsMissing));
+        return TableExpressions.Relink(rest, link => Find(link) ?? link);
+
+        bool IsMissing(ObjectLink link) => link.Kind == LinkKind.Sequence && Find(link) is null;
+
+        ObjectLink? Find(ObjectLink link) =>
+            restored.Contains(link.Record) ? link : isSameDatabase ? SerialLinks.Find(link, _objects) : null;
+    }
 
     private TableInfo? FindSaved(long identity) => _saved[identity].FirstOrDefault();
 

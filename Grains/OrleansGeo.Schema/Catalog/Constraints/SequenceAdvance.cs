@@ -2,7 +2,10 @@ using OrleansGeo.Requests;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Moves the sequence of a column past a number that a client has stored, or is about to store.</summary>
+/// <summary>
+/// Moves the sequence of a column past a number that a client has stored, or is about to store. That may be a sequence object which the
+/// column both owns and has as its default, such as a detached serial.
+/// </summary>
 internal sealed class SequenceAdvance(GatewayServices core, CatalogReader reader)
 {
     /// <summary>Test builds only: nodes keep the numbers that they have cached before the sequence was moved.</summary>
@@ -16,22 +19,35 @@ internal sealed class SequenceAdvance(GatewayServices core, CatalogReader reader
             return scope.Fail<AdvancedSequence>(error!);
         }
 
-        var position = table.Info.IndexOf(request.Column);
-        if (position < 0 || table.Info.Spec.Columns[position].Sequence is null)
+        var (owner, position) = (table.Info, table.Info.IndexOf(request.Column));
+        if (position >= 0 && owner.Spec.Columns[position] is { OwnedSequence: { } id } column && column.UsedSequence == id)
+        {
+            if (await core.RefreshSystemAsync(scope) is { } late)
+            {
+                return scope.Fail<AdvancedSequence>(late);
+            }
+
+            if (ObjectGraph.Of(core.View, owner.Database).FindSequence(id) is { } sequence)
+            {
+                (owner, position) = (sequence, 0);
+            }
+        }
+
+        if (position < 0 || owner.Spec.Columns[position].Sequence is null)
         {
             return scope.Fail<AdvancedSequence>(new(
                 GeoErrorKind.Unprocessable, "bad-sequence",
                 $"the table {table.Info.Spec.Name} has no column {DatumText.Quote(request.Column)} with a sequence", "column"));
         }
 
-        scope.AddTable(table.Info);
-        var counter = new SequenceCounter(core, table.Info, position);
+        scope.AddTable(owner);
+        var counter = new SequenceCounter(core, owner, position);
         (var wasMoved, error) = await counter.AdvanceAsync(scope, request.Past);
 
         // A node may have cached the number although the counter has passed it.
         if (error is null && counter.Block > 1 && !PlantedBug.Is(BugKeepsCaches))
         {
-            error = await SequenceCaches.DropAsync(core, scope, table.Info);
+            error = await SequenceCaches.DropAsync(core, scope, owner);
         }
 
         return error is null ? scope.Ok(new AdvancedSequence(wasMoved)) : scope.Fail<AdvancedSequence>(error);

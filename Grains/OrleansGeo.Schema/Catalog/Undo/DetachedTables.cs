@@ -13,7 +13,7 @@ internal static class DetachedTables
 
     /// <summary>Returns a table without these parts.</summary>
     /// <param name="table">The table.</param>
-    /// <param name="along">The ids of the records that are restored with it.</param>
+    /// <param name="along">The identities of the records that are restored with it.</param>
     /// <param name="showsCopies">True for a view all of whose tables get other names too.</param>
     public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along, bool showsCopies = false)
     {

@@ -37,7 +37,7 @@ internal sealed class RowConversion
             [.. expressions.Index().Where(static one => one.Item?.NeedsSession() == true).Select(static one => (one.Index, one.Item!))];
         _callingChecks = [.. (_to.Constraints.Calling?.Checks ?? []).Where(IsNewOrConverted)];
         NeedsSql = _calling.Length > 0 || !_callingChecks.IsEmpty
-            || work.Table.Spec.Columns.Zip(_origins).Any(static one => CallingRules.IsGenerated(one.First) && !one.Second.KeepsValues);
+            || work.Table.Spec.Columns.Where((_, position) => !HasValue(position)).Any(CallingRules.IsGenerated);
         var inputs = new SortedSet<int>();
         _evaluators = Array.ConvertAll(
             expressions, one => one is null ? null : ExpressionCompiler.Compile(one.NeedsSession() ? Constant.Null : one, Input));
@@ -96,7 +96,7 @@ internal sealed class RowConversion
             values[position] = _to.Types[position].Store(await sql.EvaluateAsync(value, _from, before));
         }
 
-        if (_to.Constraints.Calling is { } rules && await rules.CompleteAsync(values, sql, _callingChecks) is { } violation)
+        if (_to.Constraints.Calling is { } rules && await rules.CompleteAsync(values, sql, HasValue, _callingChecks) is { } violation)
         {
             return Fault(key, violation.State, $"it {violation.Description}");
         }
@@ -173,6 +173,9 @@ internal sealed class RowConversion
 
         return null;
     }
+
+    // As in PostgreSQL, a generated column keeps or converts its stored values. Its function may have been replaced since.
+    private bool HasValue(int position) => _origins[position].Position >= 0;
 
     // As in PostgreSQL, other checks are not made again. One that reads the clock could fail for a row that once passed it.
     private bool IsNewOrConverted(BoundCheck check) => !check.Condition.ColumnIds().All(position => _origins[position].KeepsValues)

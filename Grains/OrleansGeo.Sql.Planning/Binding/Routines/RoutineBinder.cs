@@ -135,7 +135,7 @@ internal static class RoutineBinder
         {
             var position = target.Positions[parameter];
             if (position < 0 && syntax.Parameters[parameter].BoundDefault is { } tree)
-                return DefinitionLinker.Link(tree, [], scope.Statement);
+                return DefinitionLinker.LinkParameter(tree, scope.Statement);
             if (position < 0)
                 return ViewBinder.Within(scope, offset: 0, inner => ExpressionBinder.Bind(syntax.Parameters[parameter].Default!, inner));
             return parameter == chosen.Spread ? scope.Resolver.Array([.. arguments[position..]], types[parameter]) : arguments[position];

@@ -65,6 +65,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         }
 
         RequireUnused();
+        RequireSameArguments();
         ForeignKeySteps.Recreate(steps, _column.Name);
         var next = Converted();
         if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && !LosesScaleOfLongNumbers
@@ -95,6 +96,22 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported, $"cannot alter type of a column used by {ObjectUses.DescribeUser(user, use)}", Offset);
+        }
+    }
+
+    // An index has the body of its function, with the columns in place of the parameters. The body would then compute with the new type.
+    private void RequireSameArguments()
+    {
+        var computesAlike = From.Sql.Plain == _to.Sql.Plain
+            || (From.Sql.SharesBehaviorWith(_to.Sql) && (From.Sql.IsString || (From.Sql.IsInteger && !MayRound)));
+        if (!computesAlike
+            && steps.Table.Spec.Indexes.FirstOrDefault(one => !one.Functions.IsEmpty && one.Inputs.Contains(_column.Name)) is { } index)
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"cannot alter type of column \"{_column.Name}\" to {_to.Sql.Name} because index \"{index.Name}\" calls a function; "
+                + "drop the index first, and create it again afterwards",
+                Offset);
         }
     }
 
