@@ -46,7 +46,7 @@ internal sealed class SerialSequences(DefinitionCatalog catalog, EvaluationConte
         AlterSequenceStatement { NewName: null, NewSchema: null } alter
             when catalog.FindSerial(alter.Name) is { } serial && !FitsTable(alter.Options, serial.Table, serial.Column) => [serial],
         DropSequenceStatement { Cascades: true } drop => drop.Names.Select(catalog.FindSerial),
-        CommentStatement { Subject: CommentSubject.Sequence} comment => [catalog.FindSerial(comment.Name)],
+        CommentStatement { Subject: CommentSubject.Sequence } comment => [catalog.FindSerial(comment.Name)],
         AlterTableStatement alter when catalog.Resolve(alter.Table) is { } name && catalog.HasTable(name) =>
             WithOtherDefaults(catalog.InfoOf(name).Spec, alter),
         _ => [],
