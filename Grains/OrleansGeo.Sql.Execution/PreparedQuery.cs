@@ -119,7 +119,7 @@ internal sealed class PreparedQuery
     /// <summary>True if a run may insert a row for which a MERGE has found no match.</summary>
     public bool InsertsByMerge { get; }
 
-    /// <summary>What its own expressions need from the session. The statements of its routines have their own needs.</summary>
+    /// <summary>The session state that this query's expressions use. It excludes the statements of called routines.</summary>
     public StatementNeeds Needs { get; }
 
     /// <summary>The settings on which its rows may depend.</summary>

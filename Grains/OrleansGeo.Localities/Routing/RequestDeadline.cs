@@ -2,7 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The deadline of a part of a request. Each part has its own timeout, but the prolonging of one moves the deadlines of all. It is a view
-/// of a <see cref="RequestState"/>, and has no state of its own.
+/// of a <see cref="RequestState"/>, and stores nothing itself.
 /// </summary>
 internal readonly ref struct RequestDeadline(RequestState part, ref TimeSpan timeout)
 {

@@ -44,7 +44,7 @@ internal sealed class RequestState
     /// <summary>The time that this part may take.</summary>
     public RequestDeadline Deadline => new(this, ref _timeout);
 
-    /// <summary>The hops for which this part has waited, and who has answered.</summary>
+    /// <summary>The network hops that this part has waited for, and the node that answered.</summary>
     public ref RequestCost Cost => ref _cost;
 
     /// <summary>The versions of the tables that this part uses. A fork begins with a copy.</summary>

@@ -39,7 +39,7 @@ internal static class OldRecords
 
     /// <summary>
     /// Returns the bytes by which a node recognises a retry of the request to create a database. The first attempt may have run on a node
-    /// of the previous release, which takes the old record if that can hold the database.
+    /// of the previous release. That node uses the old record format if the database fits into it.
     /// </summary>
     public static byte[] HashInputOf(DatabaseSpec spec)
     {

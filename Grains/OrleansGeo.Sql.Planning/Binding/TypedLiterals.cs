@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>
-/// Changes the quoted literals in the query of a view or the condition of a trigger, which are stored as text. The binder has told the
+/// Changes the quoted literals in the query of a view or the condition of a trigger, which are stored as text. The binder has given the
 /// type of each.
 /// </summary>
 internal static class TypedLiterals

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Sql.Planning.Plans;
 
-/// <summary>What a statement needs from its session, besides the settings that every statement gets. Nodes exchange the numbers.</summary>
+/// <summary>The session state that a statement requires, in addition to its settings. Nodes send these numbers, so keep them.</summary>
 [Flags]
 internal enum StatementNeeds
 {

@@ -81,7 +81,7 @@ internal sealed class SessionContext : IDisposable
 
     public void NoteTaken(SqlSequenceValue value) => Taken = (Taken ?? SqlSequenceValues.None).Then(value);
 
-    public void NoteTaken(SqlSequenceValues? values) => Taken = values is null ? Taken : Taken?.Then(values) ?? values;
+    public void NoteTaken(SqlSequenceValues? values) => Taken = TakenWith(values);
 
     /// <summary>Executes SET or set_config, and returns the value in its usual form.</summary>
     /// <exception cref="SqlException">The setting cannot be changed here, or cannot have the value.</exception>
@@ -163,7 +163,7 @@ internal sealed class SessionContext : IDisposable
         var used = changed is [] ? default : query.Settings;
         foreach (var (name, _, _) in changed)
         {
-            var isTime = name is SessionTimes.Zone or SessionTimes.DateStyle or SessionTimes.IntervalStyle;
+            var isTime = AffectsTimes(name);
             var isRead = used.MayRead(name, context) || (isTime && used.Times != TimeUse.None)
                 || (name == SearchPath.Setting && (used.ReadsPath || query.ReadsDefinitions));
             var formatsResult = (isTime && query.Columns.Any(static column => TimeUses.OfText(column.Type) != TimeUse.None))
@@ -190,8 +190,7 @@ internal sealed class SessionContext : IDisposable
             throw SqlException.Unsupported($"a change of {change.Name} in a request with several statements");
         }
 
-        var taken = result.Sequences is { } own ? Taken?.Then(own) ?? own : Taken;
-        return result with { Sequences = taken, Settings = Mark.Changes };
+        return result with { Sequences = TakenWith(result.Sequences), Settings = Mark.Changes };
     }
 
     /// <summary>Leaves the plan and the transaction as they were, for another attempt.</summary>
@@ -201,8 +200,11 @@ internal sealed class SessionContext : IDisposable
         _holder?.Timeout = _lockTimeout;
     }
 
-    private static bool AffectsBinding(string name) =>
-        name is SessionTimes.Zone or SessionTimes.DateStyle or SessionTimes.IntervalStyle or SearchPath.Setting;
+    private static bool AffectsTimes(string name) => name is SessionTimes.Zone or SessionTimes.DateStyle or SessionTimes.IntervalStyle;
+
+    private static bool AffectsBinding(string name) => AffectsTimes(name) || name == SearchPath.Setting;
+
+    private SqlSequenceValues? TakenWith(SqlSequenceValues? later) => later is null ? Taken : Taken?.Then(later) ?? later;
 
     private bool Differs(Settings earlier, string name) =>
         SessionSettings.ValueOf(earlier, name) != SessionSettings.ValueOf(Settings, name);

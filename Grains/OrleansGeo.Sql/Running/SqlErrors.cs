@@ -52,10 +52,6 @@ internal static class SqlErrors
     /// <summary>True for the refusal of a newer feature. A node that could not read the cluster's version is only unavailable.</summary>
     public static bool AwaitsUpgrade(GeoError? ofVersion) => ofVersion is { Kind: GeoErrorKind.Unprocessable };
 
-    /// <summary>Adds the SQLSTATE to an error of <see cref="GatewayServices.RequireVersionAsync"/>.</summary>
-    public static GeoError OfVersion(GeoError error) =>
-        AwaitsUpgrade(error) ? WithState(error, SqlStates.WrongObjectState) : WithState(error);
-
     /// <summary>Converts an error in a text. Its position counts from an index of the text.</summary>
     public static GeoError Of(SqlException failure, string text, int start = 0)
     {

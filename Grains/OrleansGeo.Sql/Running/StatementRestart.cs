@@ -22,7 +22,7 @@ internal sealed record StatementRestart(StatementNeeds Needs, SqlLargeWrite? Lar
 
     /// <summary>Returns the exception that ends a statement with some needs.</summary>
     /// <param name="needs">The needs.</param>
-    /// <param name="refusal">The message for the client if nobody can meet them.</param>
+    /// <param name="refusal">The message for the client if the caller cannot meet them.</param>
     public static StoreFailedException For(StatementNeeds needs, string refusal) =>
         For(needs, SqlErrors.Of(new(SqlStates.FeatureNotSupported, refusal), ""));
 

@@ -79,7 +79,7 @@ public sealed class LimitsPageTests
         IsInPage("bytes that undecided transactions have written", Bytes(s_node.IntentBytesMax));
         IsInPage("bytes that the open transactions of a node have read and written", Bytes(s_node.OpenTransactionBytesMax));
         IsInPage(
-            "age at which old versions can be read, unless a silo is told otherwise", $"{s_node.VersionRetentionMs / 3_600_000} hours");
+            "age at which old versions can be read, by default", $"{s_node.VersionRetentionMs / 3_600_000} hours");
         IsInPage("API keys of a file", Show(ApiKeyRing.KeysMax));
         IsInPage("connections of an address", Show(new CallerLimits().ConnectionsMax));
         IsInPage("requests that are being answered", Show(new CallerLimits().RequestsMax));

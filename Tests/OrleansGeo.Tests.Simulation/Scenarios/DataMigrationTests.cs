@@ -78,7 +78,7 @@ public sealed class DataMigrationTests
     }
 
     [Fact]
-    public void One_node_that_is_told_of_a_lost_member_ends_the_wait_of_all()
+    public void All_nodes_stop_waiting_when_one_node_skips_the_lost_member()
     {
         StopWithOldData();
         _lostForFirst = ["n9"];
