@@ -55,14 +55,6 @@ public enum IndexRole : byte
     PrimaryKey = 3,
 }
 
-/// <summary>A check that is being added, and the id of the operation that tests the rows.</summary>
-[Encoded]
-internal sealed record PendingCheck(string Operation, CheckSpec Check);
-
-/// <summary>The future declared type of a column, and the id of the operation that tests the rows.</summary>
-[Encoded]
-internal sealed record PendingType(string Operation, int ColumnId, string SqlType);
-
 /// <summary>Finds the parts of definitions that only SQL can declare. A request with one has a longer encoding. Pure.</summary>
 internal static class SqlFields
 {

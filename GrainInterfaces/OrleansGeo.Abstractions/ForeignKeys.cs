@@ -79,7 +79,3 @@ public enum ForeignKeyAction : byte
 /// <summary>The columns of a foreign key, its referenced table and the columns of that, by their ids.</summary>
 [Encoded]
 internal sealed record ForeignKeyLink(ImmutableArray<int> ColumnIds, long Parent, ImmutableArray<int> ParentColumnIds);
-
-/// <summary>A table with a foreign key to the table that has this entry, and the ids of the referenced columns.</summary>
-[Encoded]
-internal sealed record Referrer(long Table, ImmutableArray<int> ColumnIds);

@@ -20,7 +20,7 @@ internal enum UserKind : byte
 }
 
 /// <summary>A record, or a part of it, needs another record of its database. See docs/adr/0077.</summary>
-/// <param name="Record">The <see cref="TableInfo.Identity"/> of the other record.</param>
+/// <param name="Record">The identity of the other record.</param>
 /// <param name="Part">The id of its column or routine, <see cref="PrimaryKey"/>, or <see cref="Whole"/>.</param>
 /// <param name="User">The kind of the part that needs it.</param>
 /// <param name="UserId">The id of that part; zero for a whole record.</param>

@@ -217,13 +217,6 @@ public sealed record TablePartition(long Id, string Region)
 /// <param name="LeftAt">The time after which no node used this state any more; zero while a node may still use it.</param>
 public sealed record EarlierTable(TableInfo Table, HlcTimestamp LeftAt);
 
-/// <summary>The partitions of a table that was regional by row, before one of them lost its region or got another one.</summary>
-/// <param name="Until">The last timestamp at which the partitions had these regions.</param>
-/// <param name="RegionColumnId">The column that held the region.</param>
-/// <param name="Partitions">The partitions that had a region.</param>
-[Encoded]
-internal sealed record FormerLayout(HlcTimestamp Until, int RegionColumnId, ImmutableArray<TablePartition> Partitions);
-
 /// <summary>A table.</summary>
 /// <param name="Id">The id of the table, which is never reused.</param>
 /// <param name="Database">The name of the database.</param>
@@ -289,166 +282,29 @@ public sealed record TableInfo(
     public int NextColumnId() => Math.Max(ColumnIds.Max(), HighestDroppedColumnId) + 1;
 
     /// <summary>Returns the history of the column at a position; null if it has none.</summary>
-    public ColumnHistory? HistoryOf(int position)
-    {
-        foreach (var history in ColumnHistories)
-        {
-            if (history.ColumnId == ColumnIds[position])
-            {
-                return history;
-            }
-        }
+    public ColumnHistory? HistoryOf(int position) => ColumnHistories.WithId(ColumnIds[position]);
 
-        return null;
-    }
+    /// <summary>The id that stays the same when a rewrite replaces the table. It is not sent to other processes.</summary>
+    internal long Identity { get => field == 0 ? Id : field; init; }
 
-    /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
-    internal int StoredExpiryColumnId { get; init; }
-
-    /// <summary>The checks that hold for new writes, while operations test the existing rows.</summary>
-    internal ImmutableArray<PendingCheck> PendingChecks { get; init; } = [];
-
-    /// <summary>The type that new values of a column must fit too, while an operation tests the existing rows; otherwise null.</summary>
-    internal PendingType? PendingType { get; init; }
-
-    /// <summary>The foreign keys that refer to this table. The records of their own tables define them.</summary>
-    internal ImmutableArray<Referrer> Referrers { get; init; } = [];
-
-    /// <summary>For a dropped table, the foreign keys of other tables that its drop removed.</summary>
-    [StoredSince(3)]
-    internal ImmutableArray<RemovedForeignKey> RemovedForeignKeys { get; init; } = [];
-
-    /// <summary>When the table was dropped, if the later drop of its database has rewritten its record; else null.</summary>
-    [StoredSince(3)]
-    internal HlcTimestamp? DroppedAt { get; init; }
-
-    /// <summary>Null unless an open transaction changes the table.</summary>
-    [StoredSince(3)]
-    internal TableHold? Hold { get; init; }
-
-    /// <summary>Null unless the table has replaced another one, because its rows were rewritten or truncated.</summary>
-    [StoredSince(3)]
-    internal TableLineage? Lineage { get; init; }
-
-    /// <summary>For a dropped table, the id of the table that has replaced it; zero if there is none.</summary>
-    [StoredSince(3)]
-    internal long Successor { get; init; }
-
-    /// <summary>The commit of a new table whose rows were stored before it, and so have older versions; else zero.</summary>
-    [StoredSince(3)]
-    internal HlcTimestamp LoadedAt { get; init; }
-
-    /// <summary>The ids of the hidden columns that were dropped. They leave no gaps in the numbers of columns that SQL shows.</summary>
-    [StoredSince(3)]
-    internal ImmutableArray<int> DroppedHiddenIds { get; init; } = [];
-
-    /// <summary>No transaction may read its rows below this timestamp.</summary>
-    internal HlcTimestamp FilledAt => Lineage?.FilledAt ?? LoadedAt;
-
-    /// <summary>The id that stays the same when the table is replaced.</summary>
-    internal long Identity => Lineage?.Identity ?? Id;
-
-    /// <summary>The schema version that requests carry. A job may change the record of a closed table, which must not open it.</summary>
-    internal int VersionInRequests => Hold is { IsClosed: true } hold ? Math.Min(SchemaVersion, hold.Fence - 1) : SchemaVersion;
-
-    /// <summary>True while an operation tests the existing rows for a new constraint.</summary>
-    internal bool IsBeingValidated =>
-        !PendingChecks.IsEmpty || PendingType is not null || ColumnHistories.Any(static column => column.NullCheck is not null)
-        || Spec.ForeignKeys.Any(static key => key.IsTentative);
-
-    /// <summary>Returns the table without the constraints that are not yet known to hold.</summary>
-    internal TableInfo WithoutValidations() => this with
-    {
-        ColumnHistories = [.. ColumnHistories.Select(static history => history with { NullCheck = null })],
-        PendingChecks = [],
-        PendingType = null,
-    };
-
-    /// <summary>Where rows were at earlier timestamps, oldest first.</summary>
-    internal ImmutableArray<FormerLayout> FormerLayouts { get; init; } = [];
-
-    /// <summary>
-    /// The region to which rows move while the table has <see cref="Becomes"/>; null for that of the partition with the id of the table.
-    /// </summary>
-    internal string? GatherRegion { get; init; }
-
-    /// <summary>Returns the partition to which rows move while the table has <see cref="Becomes"/>.</summary>
-    internal TablePartition GatherPartition() => PartitionIn(GatherRegion ?? HomeOf(Id)!)!;
-
-    /// <summary>True if another partition has the same region. Only one of them accepts new rows.</summary>
-    internal bool SharesRegion(TablePartition partition) =>
-        partition.Region.Length > 0 && Partitions.Any(other => other.Id != partition.Id && other.Region == partition.Region);
-
-    /// <summary>Returns the last region of a partition that has none any more; null for other partitions, or if it is not known.</summary>
-    internal string? FormerHomeOf(long partition) => HomeOf(partition) is not { Length: 0 } ? null
-        : FormerLayouts.SelectMany(static layout => layout.Partitions).LastOrDefault(former => former.Id == partition)?.Region;
-
-    /// <summary>Returns the position of the column of <see cref="TableSpec.Expiry"/>; -1 if there is none.</summary>
-    internal int ExpiryPosition() => Spec.Expiry?.Column is not { } name ? -1
-        : StoredExpiryColumnId != 0 ? ColumnIds.IndexOf(StoredExpiryColumnId) : IndexOf(name);
+    /// <summary>The checks that operations are still testing on the existing rows. They are not sent to other processes.</summary>
+    internal ImmutableArray<CheckSpec> PendingChecks { get; init; } = [];
 
     /// <summary>Returns the partition with this home region; null if there is none. Of two, it is the one that accepts rows.</summary>
-    public TablePartition? PartitionIn(string region)
-    {
-        TablePartition? closed = null;
-        foreach (var partition in Partitions)
-        {
-            if (string.Equals(partition.Region, region, StringComparison.Ordinal))
-            {
-                if (partition.TakesRows)
-                {
-                    return partition;
-                }
-
-                closed ??= partition;
-            }
-        }
-
-        return closed;
-    }
+    public TablePartition? PartitionIn(string region) => Partitions.InRegion(region);
 
     /// <summary>
     /// Returns the partition for new rows from a region that do not name another region. Returns null if the region has no partition that
     /// accepts new rows.
     /// </summary>
     public TablePartition? OpenIn(string region) =>
-        PartitionIn(region) is { TakesRows: true } partition && (Becomes is null || partition == GatherPartition()) ? partition : null;
+        PartitionIn(region) is { TakesRows: true } partition && (Becomes is null || region == HomeOf(Id)) ? partition : null;
 
     /// <summary>Returns the home region of a partition; null if the table does not have the partition.</summary>
-    public string? HomeOf(long partition)
-    {
-        foreach (var own in Partitions)
-        {
-            if (own.Id == partition)
-            {
-                return own.Region;
-            }
-        }
-
-        return null;
-    }
+    public string? HomeOf(long partition) => Partitions.HomeOf(partition);
 
     /// <summary>Returns the position of a column by its name or a former name, or -1.</summary>
-    public int IndexOf(string column)
-    {
-        for (var i = 0; i < Spec.Columns.Length; i++)
-        {
-            if (string.Equals(Spec.Columns[i].Name, column, StringComparison.Ordinal))
-            {
-                return i;
-            }
-        }
-
-        foreach (var history in ColumnHistories)
-        {
-            if (history.FormerNames.Contains(column, StringComparer.Ordinal))
-            {
-                return ColumnIds.IndexOf(history.ColumnId);
-            }
-        }
-
-        return -1;
-    }
+    public int IndexOf(string column) => Spec.PositionOf(column, ColumnIds, ColumnHistories);
 
     /// <summary>Returns whether a column belongs to the primary key.</summary>
     public bool IsKey(string column) => Spec.PrimaryKey.Contains(column, StringComparer.Ordinal);

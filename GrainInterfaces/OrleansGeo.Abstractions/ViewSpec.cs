@@ -11,7 +11,7 @@ internal sealed record ViewSpec(
 
 /// <summary>The place of a table, view, function or type in the query of a view.</summary>
 /// <param name="Offset">The index in <see cref="ViewSpec.Query"/>.</param>
-/// <param name="Record">The <see cref="TableInfo.Identity"/> of its record.</param>
+/// <param name="Record">The identity of its record.</param>
 /// <param name="Alias">The name by which the query refers to a table or view; null for another object.</param>
 /// <param name="Columns">The names by which the query refers to the visible columns that it had then.</param>
 [Encoded]

@@ -69,7 +69,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         where T : class => AskAsync(request, options, _rowUse, cancellation);
 
     /// <summary>Returns a table that this node knows, or null. Can be called from any thread, because the view is immutable.</summary>
-    public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info;
+    public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info.ToInfo();
 
     /// <summary>True if a request that may be bulk work has been small on this node. Can be called from any thread.</summary>
     public bool IsKnownAsSmall(object request) => request is ExecuteSql sql && _core.SmallStatements.Contains(sql);

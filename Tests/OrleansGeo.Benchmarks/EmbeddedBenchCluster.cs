@@ -71,7 +71,9 @@ internal sealed class EmbeddedBenchCluster : BenchCluster, INodeEvents
     {
         var whole = (await RangesAsync())[0].Id;
         var table = await UntilDoneAsync(store => store.GetTableAsync(Table, ReadBound.Strong, Patient, default));
-        using var splitter = new RangeSplitter(_cluster, table, rows, ranges);
+        var descriptor = new Protocol.TableDescriptor(
+            table.Id, table.Database, table.Spec, table.ColumnIds, table.SchemaVersion, table.HomeRegion, table.EffectiveGoal);
+        using var splitter = new RangeSplitter(_cluster, descriptor, rows, ranges);
         await splitter.SplitAsync(whole, LeadAsync);
         while ((await RangesAsync()).Length < ranges)
         {

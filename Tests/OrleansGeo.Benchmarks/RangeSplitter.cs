@@ -7,7 +7,7 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Benchmarks;
 
 /// <summary>Splits the only range of a table into many. It halves the ranges repeatedly, many of them in parallel.</summary>
-internal sealed class RangeSplitter(EmbeddedCluster cluster, TableInfo table, long rows, int ranges) : IDisposable
+internal sealed class RangeSplitter(EmbeddedCluster cluster, TableDescriptor table, long rows, int ranges) : IDisposable
 {
     private const int AttemptsMax = 1_000;
     private readonly SemaphoreSlim _inFlight = new(64);

@@ -37,8 +37,7 @@ internal sealed class DescriptorSource
 
     private static string InitialOf(IPropertySymbol field) => $"s_initial{field.ContainingType.FlatName()}.{field.Name}";
 
-    private bool IsRecord(ITypeSymbol type) =>
-        type is { IsRecord: true, IsValueType: false, IsAbstract: false } && type.ContainingAssembly.Is(_owner.ContainingAssembly);
+    private bool IsRecord(ITypeSymbol type) => type is { IsRecord: true, IsValueType: false, IsAbstract: false } && _fields.HasCodec(type);
 
     private Coding? CodingOf(INamedTypeSymbol type)
     {

@@ -43,10 +43,13 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
     public static Coding Calls(ITypeSymbol owner, string write, string read) =>
         new(value => $"{owner.FullName()}.{write}(writer, {value});", $"{owner.FullName()}.{read}(ref reader)");
 
+    /// <summary>Returns true if a type is in the assembly of the codec, or of one that it names.</summary>
+    public bool HasCodec(ITypeSymbol type) => _codecs.Exists(one => one.ContainingAssembly.Is(type.ContainingAssembly));
+
     /// <summary>Returns the coding that a declaration names with <c>[EncodedAs]</c>, or else that of its type.</summary>
     public Coding Of(ISymbol declaration, ITypeSymbol type) =>
         declaration.Attribute("EncodedAs")?.ConstructorArguments[0].Value is { } name
-            ? Calls(codec, $"Write{name}", $"Read{name}")
+            ? Calls(_codecs.Find(one => one.GetMembers($"Write{name}").Any()) ?? codec, $"Write{name}", $"Read{name}")
             : Find(type) ?? throw new DeclarationException(declaration, $"{type} needs [Encoded], or methods in {codec.Name}");
 
     /// <summary>Returns the coding of the parameters of a type's positional constructor, followed by its public init properties.</summary>

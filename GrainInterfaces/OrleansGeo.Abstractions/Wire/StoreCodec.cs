@@ -3,7 +3,7 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Wire;
 
 /// <summary>
-/// Encodes the public model, for calls between processes and for the records of the catalog. Most methods are generated from
+/// Encodes the public model, for calls between processes and for stored operations. Most methods are generated from
 /// <see cref="EncodedAttribute"/>; this file has the irregular formats. Equal values have equal bytes, so a hash of them tells a repeated
 /// request from another one. Reading throws <see cref="CodecException"/> for data that is invalid, or from a newer build.
 /// </summary>
@@ -241,7 +241,11 @@ internal static partial class StoreCodec
         WriteClosed(writer, table.Partitions);
         writer.WriteOptional(table.Becomes, Write);
         writer.WriteList(table.IndexStates, Write);
-        WriteIndexHistory(writer, table);
+        writer.WriteInt32(table.MinSchemaVersion);
+        foreach (var state in table.IndexStates)
+        {
+            writer.WriteTimestamp(state.ReadableFrom);
+        }
     }
 
     public static TableInfo ReadTableInfo(ref CodecReader reader)
@@ -254,7 +258,7 @@ internal static partial class StoreCodec
             Becomes = reader.ReadOptional(ReadTableLocality),
             IndexStates = reader.ReadList(ReadIndexState),
         };
-        return ReadIndexHistory(ref reader, table);
+        return table with { MinSchemaVersion = reader.ReadInt32(), IndexStates = ReadReadableFrom(ref reader, table.IndexStates) };
     }
 
     // Older clients refuse a table with further fields, so only the answers to newer requests have them.
@@ -291,27 +295,16 @@ internal static partial class StoreCodec
         return [.. partitions.Select(partition => closed.Contains(partition.Id) ? partition with { TakesRows = false } : partition)];
     }
 
-    /// <summary>Writes the lowest schema version that the ranges of a table accept, and from when each index can be read.</summary>
-    public static void WriteIndexHistory(CodecWriter writer, TableInfo table)
+    /// <summary>Reads from when each index can be read, and returns the states with these times.</summary>
+    public static ImmutableArray<IndexState> ReadReadableFrom(ref CodecReader reader, ImmutableArray<IndexState> indexes)
     {
-        writer.WriteInt32(table.MinSchemaVersion);
-        foreach (var state in table.IndexStates)
-        {
-            writer.WriteTimestamp(state.ReadableFrom);
-        }
-    }
-
-    /// <summary>Adds what <see cref="WriteIndexHistory"/> wrote to a table whose other members have been read.</summary>
-    public static TableInfo ReadIndexHistory(ref CodecReader reader, TableInfo table)
-    {
-        var min = reader.ReadInt32();
-        var states = table.IndexStates.ToArray();
+        var states = indexes.ToArray();
         for (var i = 0; i < states.Length; i++)
         {
             states[i] = states[i] with { ReadableFrom = reader.ReadTimestamp() };
         }
 
-        return table with { MinSchemaVersion = min, IndexStates = [.. states] };
+        return [.. states];
     }
 
     public static void Write(CodecWriter writer, OperationInfo operation)

@@ -112,7 +112,7 @@ internal static class SystemRecovery
         }
 
         // A lost entry may have dropped a foreign key, after which its rows were free to violate it.
-        var changed = new SortedDictionary<long, TableInfo>();
+        var changed = new SortedDictionary<long, TableDescriptor>();
         foreach (var table in data.View.Tables.Values.Select(static one => ForeignKeyStates.AfterLoss(one.Info, static _ => true)))
         {
             if (table is not null)
@@ -136,7 +136,7 @@ internal static class SystemRecovery
     }
 
     // Tables that were changed in lost entries. Their ranges would reject every request with the surviving schema version.
-    private static IEnumerable<(TableInfo Info, int Needed)> OutdatedTables(StoredSystemData data, SystemRecoveryPlan plan)
+    private static IEnumerable<(TableDescriptor Info, int Needed)> OutdatedTables(StoredSystemData data, SystemRecoveryPlan plan)
     {
         var fences = plan.Reports.SelectMany(static report => report.Fences)
             .ToLookup(static fence => fence.Partition, static fence => fence.SchemaVersion);
@@ -145,7 +145,7 @@ internal static class SystemRecovery
             .Where(static table => table.Needed > table.Info.SchemaVersion);
     }
 
-    private static string Warning(TableInfo table, int needed) => needed == RangeDescriptor.DroppedSchema
+    private static string Warning(TableDescriptor table, int needed) => needed == RangeDescriptor.DroppedSchema
         ? $"The drop of table {table.Database}.{table.Spec.Name} was lost: drop it again."
         : $"A change of table {table.Database}.{table.Spec.Name} was lost: check its definition, and verify its indexes.";
 }

@@ -20,7 +20,7 @@ internal sealed class AdvisorySessions(GatewayServices core)
     public AdvisoryRecords Records { get; } = new(core);
 
     /// <summary>Creates the <see cref="AdvisoryTable"/> of a database. The catalog sets it.</summary>
-    public Func<RequestState, string, Task<GeoResult<TableInfo>>>? CreateTable { get; set; }
+    public Func<RequestState, string, Task<GeoResult<TableDescriptor>>>? CreateTable { get; set; }
 
     /// <summary>Ends a connection with an error, and stops its running statement. SQL sets it.</summary>
     public Action<SqlSessionLink, GeoError>? EndConnection { get; set; }

@@ -349,7 +349,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         return null;
     }
 
-    private GeoError? CheckRegionsKnown(TableInfo? table, StoredChangePage page) =>
+    private GeoError? CheckRegionsKnown(TableDescriptor? table, StoredChangePage page) =>
         table?.Partitions.Length > 1 && page.Changes.SelectMany(static change => new[] { change.After, change.Before }).OfType<FoundValue>()
             .Any(row => PastTables.OfRow(table, row.Key, row.Version) is null)
             ? PastReads.TooOld(table, PastTables.KnownFrom(core.View.TableOf(table.Id) ?? new(table, core.Host.Clock)))

@@ -34,7 +34,7 @@ internal sealed class ChangePageBuilder(ChangeCursor start, PageContent content)
     }
 
     /// <summary>Adds the drop of a table, after its last changes.</summary>
-    public void AddDrop(TableInfo table, HlcTimestamp at)
+    public void AddDrop(TableDescriptor table, HlcTimestamp at)
     {
         if (content.WithDrops)
         {

@@ -3,21 +3,21 @@ namespace OrleansGeo.Localities;
 /// <summary>A table whose changes a feed reads.</summary>
 /// <param name="Table">The table.</param>
 /// <param name="DroppedAt">When it was dropped; null if it is in use.</param>
-internal readonly record struct FeedTable(TableInfo Table, HlcTimestamp? DroppedAt);
+internal readonly record struct FeedTable(TableDescriptor Table, HlcTimestamp? DroppedAt);
 
 /// <summary>The stored tables that have the changes of one table in one window. They differ from it if it was replaced since.</summary>
 /// <param name="Name">The name that it has now.</param>
 /// <param name="Table">The table that has its rows at the end of the window.</param>
 /// <param name="Replaced">Null unless the window has only the moment at which that has replaced this one.</param>
-internal sealed record WindowTables(string Name, TableInfo Table, TableInfo? Replaced)
+internal sealed record WindowTables(string Name, TableDescriptor Table, TableDescriptor? Replaced)
 {
     /// <summary>Returns the table of a stored row.</summary>
-    public TableInfo Of(FoundValue row) => Replaced?.HomeOf(TableKeys.TableOf(row.Key.Span)) is null ? Table : Replaced;
+    public TableDescriptor Of(FoundValue row) => Replaced?.HomeOf(TableKeys.TableOf(row.Key.Span)) is null ? Table : Replaced;
 }
 
 /// <summary>The tables of a change feed, as a view of the catalog has them.</summary>
 /// <param name="Database">The database.</param>
-/// <param name="Table">The <see cref="TableInfo.Identity"/> of the table; zero for the feed of the whole database.</param>
+/// <param name="Table">The <see cref="TableDescriptor.Identity"/> of the table; zero for the feed of the whole database.</param>
 /// <param name="EndsAtDrops">
 /// True if a window ends at each drop, and has all remaining changes of the dropped table, also those with later versions. So the drop
 /// follows them, and precedes the later changes of a table that takes the name. Otherwise each change is in the window of its version.
@@ -45,7 +45,7 @@ internal sealed record ChangeSource(DatabaseRecord Database, long Table, bool En
         cursor.Feed == ChangeCursor.FeedOf(TokenKeys.Bound(host), Database.Id, Table) || IsUnboundIn(host, cursor);
 
     /// <summary>Returns the tables that are in use.</summary>
-    public IEnumerable<TableInfo> TablesInUse(SystemView view) => view.TableOf(Table) is { } table && !view.Dropped.ContainsKey(Table)
+    public IEnumerable<TableDescriptor> TablesInUse(SystemView view) => view.TableOf(Table) is { } table && !view.Dropped.ContainsKey(Table)
         ? [table.Info]
         : view.Tables.Values.Select(static table => table.Info).Where(Has);
 
@@ -79,7 +79,7 @@ internal sealed record ChangeSource(DatabaseRecord Database, long Table, bool En
     }
 
     /// <summary>Returns the stored tables for the window of a reader, or the error if one of them was removed.</summary>
-    public static (WindowTables? Tables, GeoError? Error) InWindow(IGatewayHost host, TableInfo table, ChangeCursor cursor)
+    public static (WindowTables? Tables, GeoError? Error) InWindow(IGatewayHost host, TableDescriptor table, ChangeCursor cursor)
     {
         var (name, began) = (DroppedTables.PlainName(table.Spec.Name), HlcTimestamp.Zero);
         foreach (var one in LineOf(host, table))
@@ -124,13 +124,13 @@ internal sealed record ChangeSource(DatabaseRecord Database, long Table, bool En
         Detail = $"a table was removed before its last changes were read; the oldest timestamp that can be read is {oldest}",
     };
 
-    private static IEnumerable<TableInfo> LineOf(IGatewayHost host, TableInfo table) =>
+    private static IEnumerable<TableDescriptor> LineOf(IGatewayHost host, TableDescriptor table) =>
         TableSuccession.LineOf(host.System, new(table, default), former => IsReadable(host, former)).Select(static one => one.Info);
 
     private static bool IsReadable(IGatewayHost host, TableRecord dropped) => DroppedTables.MayBeKept(host.System, dropped.Info)
         || host.Clock < RemovedTable.Of(host.System, dropped).DroppedAt.AddMillis(RemovedTable.GraceMs);
 
-    private bool Has(TableInfo table) =>
+    private bool Has(TableDescriptor table) =>
         Has(table.Identity, table.Database) && table.Spec.Kind == RecordKind.Table && !UnfinishedTables.IsUnlisted(table.Spec.Name);
 
     // A table with a lower id belonged to an earlier database of this name.

@@ -35,12 +35,12 @@ internal static class TableChanges
     public const string BugIgnoresSlowPartition = "changes.ignores-slow-partition";
 
     /// <summary>Returns the stored spans of the rows of a table, without its indexes.</summary>
-    public static IEnumerable<KeySpan> SpansOf(TableInfo table) =>
+    public static IEnumerable<KeySpan> SpansOf(TableDescriptor table) =>
         table.Partitions.Select(static partition => TableKeys.Span(partition.Id, TableKeys.PrimaryIndex));
 
     /// <summary>Reads the changes that follow a position. The table must have all partitions that the window has.</summary>
     public static async Task<StoredChangePage> ReadAsync(
-        VersionScans scans, RequestState scope, TableInfo table, ChangeWindow window, ChangePosition from)
+        VersionScans scans, RequestState scope, TableDescriptor table, ChangeWindow window, ChangePosition from)
     {
         // Within a row, only that row is read, from the version of the position on.
         var isWithinRow = from.Version > HlcTimestamp.Zero;
@@ -73,7 +73,7 @@ internal static class TableChanges
     /// is written. Rows of both with the same key are one change.
     /// </summary>
     public static async Task<StoredChangePage> ReadReplacementAsync(
-        VersionScans scans, RequestState scope, (TableInfo Former, TableInfo Next) tables, HlcTimestamp at, ChangePosition from)
+        VersionScans scans, RequestState scope, (TableDescriptor Former, TableDescriptor Next) tables, HlcTimestamp at, ChangePosition from)
     {
         var first = from.Version > HlcTimestamp.Zero ? from.Row.Successor : from.Row;
         (KeySpan Span, bool IsFormer)[] parts =

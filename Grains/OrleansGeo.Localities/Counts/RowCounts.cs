@@ -29,7 +29,7 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
     }
 
     private async Task<GeoResult<RowCount>> CountAsync(
-        RequestState scope, TableInfo table, TableRef name, ScanRequest scan, ReadBound bound, Progress begun)
+        RequestState scope, TableDescriptor table, TableRef name, ScanRequest scan, ReadBound bound, Progress begun)
     {
         if (ScanPageBuilder.TryPlan(table, name, scan, core.Host, out var page, out var span, out var pinned) is { } invalid)
         {
@@ -81,7 +81,7 @@ internal sealed class RowCounts(GatewayServices core, TableScans scans, RangeCou
     }
 
     private async Task<GeoResult<RowCount>> CountPagesAsync(
-        RequestState scope, TableInfo table, TableRef name, ScanRequest scan, ReadBound bound, Progress count)
+        RequestState scope, TableDescriptor table, TableRef name, ScanRequest scan, ReadBound bound, Progress count)
     {
         ResponseMeta? first = null;
         do

@@ -14,7 +14,7 @@ internal static class CalledDefaults
     /// <param name="table">The table.</param>
     /// <param name="columns">The positions of some columns, each with the number of its missing values.</param>
     public static async Task<(ImmutableSortedDictionary<int, Datum[]> Values, GeoError? Error)> ComputeAsync(
-        GatewayServices core, RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns)
+        GatewayServices core, RequestState scope, TableDescriptor table, KeyValuePair<int, int>[] columns)
     {
         var (layout, all) = (RowLayout.Of(table), ImmutableSortedDictionary<int, Datum[]>.Empty);
         foreach (var (position, count) in columns.Where(column => RowDefaults.NeedsSql(layout.Column(column.Key))))
@@ -40,7 +40,7 @@ internal static class CalledDefaults
 
     /// <summary>Evaluates expressions of a table in a transaction of their own, which may only read.</summary>
     public static async Task<GeoError?> EvaluateAloneAsync(
-        GatewayServices core, RequestState scope, TableInfo table, int rows, Func<TreeEvaluation, ValueTask> work)
+        GatewayServices core, RequestState scope, TableDescriptor table, int rows, Func<TreeEvaluation, ValueTask> work)
     {
         var transaction = new TransactionState(new(core.Host.Self.Id, 0, []), table.Database, new());
         var error = await core.BeginTriggers(scope.Fork(), transaction).EvaluateAsync(rows, work);

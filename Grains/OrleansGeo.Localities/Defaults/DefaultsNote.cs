@@ -30,7 +30,7 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
     /// <param name="positions">The columns that the request generates.</param>
     /// <param name="region">The home region that the client named; null without one.</param>
     /// <param name="requestId">The id of the request.</param>
-    public static Key AnchorOf(TableInfo table, IEnumerable<int> positions, string? region, ImmutableArray<byte> requestId)
+    public static Key AnchorOf(TableDescriptor table, IEnumerable<int> positions, string? region, ImmutableArray<byte> requestId)
     {
         // Only the first partition is the same for all attempts, whatever changes. An attempt that misses a note for checked values still
         // has the same key, so it cannot make another row.
@@ -41,7 +41,7 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
     }
 
     /// <summary>Returns the name of the note of some writes. Other writes with the same idempotency key do not get its values.</summary>
-    public static RequestName NameOf(TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte> requestId) =>
+    public static RequestName NameOf(TableDescriptor table, ImmutableArray<RowWrite> writes, ImmutableArray<byte> requestId) =>
         IdempotencyTable.NameOf(
             requestId, RequestIds.Hash(writes.SelectMany(write => RequestIds.BodyHash(table.Identity, write)).ToArray().AsSpan()));
 

@@ -21,14 +21,15 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     public StatementClock Clock { get; } = new(core);
 
     /// <summary>True if a write lacks values that must be generated.</summary>
-    public static bool AreMissing(TableInfo table, RowWrite write) => RowLayout.Of(table).Defaults.MissingIn(write).Length > 0;
+    public static bool AreMissing(TableDescriptor table, RowWrite write) => RowLayout.Of(table).Defaults.MissingIn(write).Length > 0;
 
     /// <summary>True if a write of a transaction does.</summary>
-    public static bool AreMissing(Dictionary<string, TableInfo> tables, ImmutableArray<TransactionWrite> writes) =>
+    public static bool AreMissing(Dictionary<string, TableDescriptor> tables, ImmutableArray<TransactionWrite> writes) =>
         writes.Any(write => tables.TryGetValue(write.Table, out var table) && AreMissing(table, write.Write));
 
     /// <summary>Returns a transaction with the values of <see cref="RowDefaults.WithExamples"/>.</summary>
-    public static TransactionRequest WithExamples(TransactionRequest request, Dictionary<string, TableInfo> tables, HlcTimestamp now) =>
+    public static TransactionRequest WithExamples(
+        TransactionRequest request, Dictionary<string, TableDescriptor> tables, HlcTimestamp now) =>
         request with
         {
             Writes =
@@ -40,7 +41,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
 
     /// <summary>Completes the writes of a batch or import.</summary>
     public Task<(ImmutableArray<RowWrite> Writes, GeoError? Error)> CompleteBatchAsync(
-        RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes) =>
+        RequestState scope, TableDescriptor table, ImmutableArray<RowWrite> writes) =>
         CompleteAsync(
             scope, table, writes, scope.Options.IdempotencyKey is { } key ? RequestIds.FromKey(table.Database, key, BatchPosition) : null);
 
@@ -48,7 +49,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     public async ValueTask<(ImmutableArray<TransactionWrite> Writes, GeoError? Error)> CompleteStepAsync(
         RequestState scope, string database, ImmutableArray<TransactionWrite> writes)
     {
-        var (catalog, tables) = (new CatalogReader(core), new Dictionary<string, TableInfo>(StringComparer.Ordinal));
+        var (catalog, tables) = (new CatalogReader(core), new Dictionary<string, TableDescriptor>(StringComparer.Ordinal));
         foreach (var name in writes.Select(static write => write.Table).Distinct())
         {
             var (table, error) = await catalog.TableAsync(scope, new(database, name));
@@ -74,7 +75,8 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     /// <param name="given">The writes.</param>
     /// <param name="requestId">The id of the request if it may be repeated; otherwise null.</param>
     public async Task<(ImmutableArray<TransactionWrite> Writes, GeoError? Error)> CompleteAsync(
-        RequestState scope, Dictionary<string, TableInfo> tables, ImmutableArray<TransactionWrite> given, ImmutableArray<byte>? requestId)
+        RequestState scope, Dictionary<string, TableDescriptor> tables, ImmutableArray<TransactionWrite> given,
+        ImmutableArray<byte>? requestId)
     {
         var writes = given.ToArray();
         foreach (var rows in given.Index().Where(row => tables.ContainsKey(row.Item.Table)).GroupBy(row => tables[row.Item.Table].Id))
@@ -101,7 +103,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     /// <param name="writes">The writes.</param>
     /// <param name="requestId">The id of the request if it may be repeated; otherwise null.</param>
     public async Task<(ImmutableArray<RowWrite> Writes, GeoError? Error)> CompleteAsync(
-        RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte>? requestId)
+        RequestState scope, TableDescriptor table, ImmutableArray<RowWrite> writes, ImmutableArray<byte>? requestId)
     {
         var defaults = RowLayout.Of(table).Defaults;
         int[][] missing = [];
@@ -139,7 +141,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     /// values.
     /// </summary>
     public IEnumerable<(Key[] Keys, bool AreWritten)> UsedKeys(
-        IEnumerable<(TableInfo Table, RowWrite Write)> writes, bool mayRepeat, string? region)
+        IEnumerable<(TableDescriptor Table, RowWrite Write)> writes, bool mayRepeat, string? region)
     {
         foreach (var rows in writes.GroupBy(static row => row.Table.Id))
         {
@@ -163,7 +165,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
 
     // The columns are positions, each with the number of its missing values.
     private async Task<(DefaultsNote? Note, GeoError? Error)> ChooseAsync(
-        RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, RequestName? name)
+        RequestState scope, TableDescriptor table, KeyValuePair<int, int>[] columns, RequestName? name)
     {
         var numbered = Array.FindAll(columns, column => SequenceObjects.IsNumbered(table.Spec.Columns[column.Key]));
         var taken = await scope.InParallelAsync(numbered, (part, one) => NumbersAsync(part, table, one.Key, one.Value));
@@ -210,7 +212,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         return isWhole ? (note, null) : (null, error ?? IdempotencyTable.Mismatch);
     }
 
-    private async Task<(long[]? Values, GeoError? Error)> NumbersAsync(RequestState scope, TableInfo table, int position, int count)
+    private async Task<(long[]? Values, GeoError? Error)> NumbersAsync(RequestState scope, TableDescriptor table, int position, int count)
     {
         var column = table.Spec.Columns[position];
         if (SequenceObjects.NameIn(column) is not { } name)
@@ -232,7 +234,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     }
 
     private async Task<(DefaultsNote? Note, GeoError? Error)> FindInPredecessorsAsync(
-        RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, RequestName name)
+        RequestState scope, TableDescriptor table, KeyValuePair<int, int>[] columns, RequestName name)
     {
         foreach (var then in TableSuccession.WithOutcomes(table))
         {
@@ -249,7 +251,7 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     }
 
     private (ImmutableArray<RowWrite> Writes, GeoError? Error) Fill(
-        TableInfo table, ImmutableArray<RowWrite> given, int[][] missing, DefaultsNote note, ImmutableArray<byte> id)
+        TableDescriptor table, ImmutableArray<RowWrite> given, int[][] missing, DefaultsNote note, ImmutableArray<byte> id)
     {
         var (defaults, writes, used) = (RowLayout.Of(table).Defaults, given.ToArray(), new int[table.ColumnIds.Length]);
         var inputs = new DefaultInputs(note.Now, note.Region, Seed: 0) { Secret = core.Host.TokenSecret };

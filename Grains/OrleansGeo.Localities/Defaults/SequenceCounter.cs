@@ -17,7 +17,7 @@ internal readonly record struct StoredCounter(decimal Next, HlcTimestamp Version
 /// the partition with the id of the table, which every locality has, and under an index id of its own, which no scan, count, change feed
 /// or backup reads. The value is a decimal, so that it can pass the end of the column's type.
 /// </summary>
-internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int position)
+internal sealed class SequenceCounter(GatewayServices core, TableDescriptor table, int position)
 {
     /// <summary>The index of counters, and of keys that only have a record beside them. Indexes of users have higher ids.</summary>
     public const long Index = 0;
@@ -37,7 +37,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     private const int BlockMax = 10_000;
     private const int ExactAdvancesMax = 3;
 
-    public TableInfo Table => table;
+    public TableDescriptor Table => table;
 
     /// <summary>The position of its column.</summary>
     public int Position => position;

@@ -25,7 +25,7 @@ internal sealed class Sequences(GatewayServices core)
     private readonly Dictionary<Key, Supply> _supplies = [];
 
     /// <summary>Takes the next values of the sequence of a column. They are not given back if the request fails.</summary>
-    public async Task<(long[]? Values, GeoError? Error)> NextAsync(RequestState scope, TableInfo table, int position, int count)
+    public async Task<(long[]? Values, GeoError? Error)> NextAsync(RequestState scope, TableDescriptor table, int position, int count)
     {
         var counter = new SequenceCounter(core, table, position);
         var supply = SupplyOf(counter);
@@ -82,7 +82,7 @@ internal sealed class Sequences(GatewayServices core)
     /// <param name="position">The position of the column.</param>
     /// <param name="value">The value.</param>
     /// <param name="isCalled">Whether the value counts as taken, so that the sequence continues after it.</param>
-    public async Task<GeoError?> SetAsync(RequestState scope, TableInfo table, int position, long value, bool isCalled)
+    public async Task<GeoError?> SetAsync(RequestState scope, TableDescriptor table, int position, long value, bool isCalled)
     {
         var counter = new SequenceCounter(core, table, position);
         if (counter.CheckBounds(value) is { } invalid)

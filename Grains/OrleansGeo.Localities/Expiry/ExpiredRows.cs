@@ -24,7 +24,7 @@ internal static class ExpiredRows
     /// <param name="table">The table of the row.</param>
     /// <param name="row">The stored row.</param>
     /// <param name="at">The timestamp of the read.</param>
-    public static FoundValue Visible(RequestState? strong, TableInfo table, FoundValue row, HlcTimestamp at)
+    public static FoundValue Visible(RequestState? strong, TableDescriptor table, FoundValue row, HlcTimestamp at)
     {
         if (table.Spec.Expiry is null || !RowLayout.Of(table).Expiry!.IsExpired(row, at))
         {
@@ -75,7 +75,7 @@ internal static class ExpiredRows
     }
 
     /// <summary>Returns the rows that own index entries among the things that a request has read, in tables whose rows expire.</summary>
-    public static IEnumerable<(TableInfo Table, Key Row)> OwnersOf(RequestSchemaVersions tables, IEnumerable<FoundValue> found)
+    public static IEnumerable<(TableDescriptor Table, Key Row)> OwnersOf(RequestSchemaVersions tables, IEnumerable<FoundValue> found)
     {
         foreach (var entry in found)
         {

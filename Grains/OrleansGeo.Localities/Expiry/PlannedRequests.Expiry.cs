@@ -33,7 +33,7 @@ internal sealed partial class PlannedRequests
         RequestState scope, Dictionary<Key, FoundValue> found, HlcTimestamp at)
     {
         var tables = scope.Schema.Tables!;
-        (TableInfo, Key)[] expired =
+        (TableDescriptor, Key)[] expired =
         [
             .. found.Values.Where(row => ExpiredRows.ExpiresAt(tables, row) <= at).OrderBy(static row => row.Key)
                 .Select(row => (tables.ExpiringTableOf(row.Key)!, row.Key)),

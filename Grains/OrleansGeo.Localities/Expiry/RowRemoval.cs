@@ -19,11 +19,11 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     public static bool IsBatchFull(RequestState scope) => scope.Whole.RowsToRemove is { Count: >= BatchRows };
 
     /// <summary>Removes those of some rows that are expired. The error is null when none of them is left.</summary>
-    public Task<(int Removed, GeoError? Error)> RemoveExpiredAsync(RequestState scope, TableInfo table, IEnumerable<Key> places) =>
+    public Task<(int Removed, GeoError? Error)> RemoveExpiredAsync(RequestState scope, TableDescriptor table, IEnumerable<Key> places) =>
         RemoveAsync(scope, table, places, RowLayout.Of(table).Expiry!.IsExpired);
 
     /// <summary>Removes rows of any tables that a request has found expired. Returns null, or the error that prevents it.</summary>
-    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, IEnumerable<(TableInfo Table, Key Row)> rows)
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, IEnumerable<(TableDescriptor Table, Key Row)> rows)
     {
         foreach (var table in rows.GroupBy(static one => one.Table.Id))
         {
@@ -78,7 +78,8 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     /// <param name="placesPerRow">The number of stored keys for each row.</param>
     /// <param name="confirm">Called between the read and the deletion of rows. It returns an error if they must stay.</param>
     public async Task<(int Removed, GeoError? Error)> RemoveAsync(
-        RequestState scope, TableInfo table, IEnumerable<Key> places, Func<FoundValue, HlcTimestamp, bool> isWanted, int placesPerRow = 1,
+        RequestState scope, TableDescriptor table, IEnumerable<Key> places, Func<FoundValue, HlcTimestamp, bool> isWanted,
+        int placesPerRow = 1,
         Func<RequestState, Task<GeoError?>>? confirm = null)
     {
         var (all, removed, rowsMax) = (places.Distinct().ToArray(), 0, BatchRows);
@@ -111,7 +112,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     }
 
     private async Task<(int Removed, GeoError? Error)> RemoveBatchAsync(
-        RequestState scope, TableInfo table, Key[] places, Func<FoundValue, HlcTimestamp, bool> isWanted,
+        RequestState scope, TableDescriptor table, Key[] places, Func<FoundValue, HlcTimestamp, bool> isWanted,
         Func<RequestState, Task<GeoError?>>? confirm)
     {
         var removed = 0;
@@ -155,7 +156,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     }
 
     // It deletes fewer rows, without an error, if a row has changed.
-    private async Task<(int Deleted, GeoError? Error)> DeleteAsync(RequestState scope, TableInfo table, FoundValue[] rows)
+    private async Task<(int Deleted, GeoError? Error)> DeleteAsync(RequestState scope, TableDescriptor table, FoundValue[] rows)
     {
         var transaction = new GuardedTransaction(table.Database, rows.Length > 1 ? s_severalParents : TransactionLimits.OfStatements);
         Array.ForEach(rows, row => transaction.Guard(row.Key, table, RowMapper.KeyOf(row.Key), row));

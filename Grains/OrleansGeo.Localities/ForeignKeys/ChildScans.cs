@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 internal sealed record FoundChild(ImmutableArray<Datum> Key, Datum[] Columns, LostParent Parent)
 {
     /// <summary>Returns null if the table does not allow its key.</summary>
-    public RowLocations? RowIn(TableInfo table) => RowMapper.TryKey(table, Key, out var name) is null ? new(table, Key, name) : null;
+    public RowLocations? RowIn(TableDescriptor table) => RowMapper.TryKey(table, Key, out var name) is null ? new(table, Key, name) : null;
 }
 
 /// <summary>

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>The name of a foreign key, with the <see cref="TableInfo.Identity"/> of its table.</summary>
+/// <summary>The name of a foreign key, with the <see cref="TableDescriptor.Identity"/> of its table.</summary>
 internal readonly record struct ForeignKeyName(long Table, string Name)
 {
     public static ForeignKeyName Of(ForeignKey key) => new(key.Child.Identity, key.Spec.Name);
@@ -25,7 +25,7 @@ internal sealed record PendingChecks(ForeignKey Key)
     public int Count => Children.Count + Parents.Count;
 
     /// <summary>The tables that the checks may read.</summary>
-    public IEnumerable<TableInfo> Tables => [Key.Child, Key.Parent.Table];
+    public IEnumerable<TableDescriptor> Tables => [Key.Child, Key.Parent.Table];
 
     /// <summary>True if writes of a table have caused some of the checks.</summary>
     public bool AreCausedBy(long table) =>
@@ -62,7 +62,7 @@ internal sealed record DeferredChecks
     private int NextOrder { get; init; }
 
     /// <summary>True if the new children of a key are not checked at once.</summary>
-    public bool DefersChildren(TableInfo table, ForeignKeySpec key) => key.IsChildDisabled || IsDeferred(table, key);
+    public bool DefersChildren(TableDescriptor table, ForeignKeySpec key) => key.IsChildDisabled || IsDeferred(table, key);
 
     /// <summary>True if the children of a lost parent are not sought at once. RESTRICT and the actions are never deferred.</summary>
     public bool Defers(ForeignKey key, LostParent parent) =>
@@ -154,10 +154,11 @@ internal sealed record DeferredChecks
         });
     }
 
-    private bool IsDeferred(TableInfo table, ForeignKeySpec key) => Postponed.Contains(new(table.Identity, key.Name)) || (key.IsDeferrable
+    private bool IsDeferred(TableDescriptor table, ForeignKeySpec key) =>
+        Postponed.Contains(new(table.Identity, key.Name)) || (key.IsDeferrable
         && (Modes.TryGetValue(new(table.Identity, key.Name), out var mode) ? mode : AreAllDeferred ?? key.IsInitiallyDeferred));
 
-    private PendingChecks? Find(TableInfo table, ForeignKeySpec key) => Pending.Find(one => one.Key.Is(table, key));
+    private PendingChecks? Find(TableDescriptor table, ForeignKeySpec key) => Pending.Find(one => one.Key.Is(table, key));
 
     private DeferredChecks Add(ForeignKey key, int count, Func<PendingChecks, PendingChecks> add)
     {

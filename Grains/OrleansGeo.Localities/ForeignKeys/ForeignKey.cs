@@ -1,11 +1,11 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>A foreign key with the records of both its tables. Pure.</summary>
-internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, ReferencedKey parent)
+internal sealed class ForeignKey(ForeignKeySpec spec, TableDescriptor child, ReferencedKey parent)
 {
     public ForeignKeySpec Spec => spec;
 
-    public TableInfo Child => child;
+    public TableDescriptor Child => child;
 
     public ReferencedKey Parent => parent;
 
@@ -44,14 +44,14 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
             ReferencedKey.IgnoresPadding(RowLayout.Of(child).Types[from], RowLayout.Of(parent.Table).Types[to]))];
 
     /// <summary>Returns a foreign key of a table; null if the view shows that it was dropped since.</summary>
-    public static ForeignKey? Of(SystemView view, TableInfo child, ForeignKeySpec spec) =>
+    public static ForeignKey? Of(SystemView view, TableDescriptor child, ForeignKeySpec spec) =>
         Find(view, spec.Link!.Parent, child) is { } parent ? Of(view, spec, child, parent) : null;
 
     /// <summary>
     /// Returns the foreign keys that refer to a table. The view is at least as new as the record, so a key that it lacks was dropped.
     /// </summary>
-    public static IEnumerable<ForeignKey> To(SystemView view, TableInfo parent) => parent.Referrers
-        .Select(static referrer => referrer.Table).Distinct().Select(id => Find(view, id, parent)).OfType<TableInfo>()
+    public static IEnumerable<ForeignKey> To(SystemView view, TableDescriptor parent) => parent.Referrers
+        .Select(static referrer => referrer.Table).Distinct().Select(id => Find(view, id, parent)).OfType<TableDescriptor>()
         .SelectMany(child => child.Spec.ForeignKeys.Where(spec => spec.Link!.Parent == parent.Id)
             .Select(spec => Of(view, spec, child, parent)))
         .OfType<ForeignKey>();
@@ -63,7 +63,7 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
             : null;
 
     /// <summary>True if it is a key of a table, in any version of that table.</summary>
-    public bool Is(TableInfo table, ForeignKeySpec key) =>
+    public bool Is(TableDescriptor table, ForeignKeySpec key) =>
         (table.Id, key.Name, key.Link!.Parent) == (child.Id, spec.Name, spec.Link!.Parent)
         && key.Link.ColumnIds.SequenceEqual(spec.Link.ColumnIds) && key.Link.ParentColumnIds.SequenceEqual(spec.Link.ParentColumnIds);
 
@@ -82,9 +82,9 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableInfo child, Reference
         scope.AddTable(parent.Table);
     }
 
-    private static ForeignKey? Of(SystemView view, ForeignKeySpec spec, TableInfo child, TableInfo parent) =>
+    private static ForeignKey? Of(SystemView view, ForeignKeySpec spec, TableDescriptor child, TableDescriptor parent) =>
         ReferencedKey.Find(parent, spec.Link!.ParentColumnIds) is { } key ? new(spec, child, key) : null;
 
-    private static TableInfo? Find(SystemView view, long id, TableInfo known) =>
+    private static TableDescriptor? Find(SystemView view, long id, TableDescriptor known) =>
         id == known.Id ? known : view.Dropped.ContainsKey(id) ? null : view.TableOf(id)?.Info;
 }

@@ -82,7 +82,7 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     // Another transaction may be deleting the child. The statement then begins again.
     private static async Task<GeoError?> AwaitRemovalAsync(
-        RequestState scope, TransactionState transaction, TableInfo table, FoundChild child)
+        RequestState scope, TransactionState transaction, TableDescriptor table, FoundChild child)
     {
         if (transaction.Locks is not { } locks || child.RowIn(table) is not { } row)
         {

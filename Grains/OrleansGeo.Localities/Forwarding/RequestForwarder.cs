@@ -38,7 +38,7 @@ internal sealed class RequestForwarder(GatewayServices core)
 
     /// <summary>Executes a read at its home, if it has one, or else here.</summary>
     public Task<GeoResult<T>> ReadAsync<T>(
-        RequestState scope, TableRequest<T> request, Func<TableInfo, RequestHome?> findHome, Func<Task<GeoResult<T>>> readHere)
+        RequestState scope, TableRequest<T> request, Func<TableDescriptor, RequestHome?> findHome, Func<Task<GeoResult<T>>> readHere)
         where T : class =>
         scope.ForwardedAs is null && core.View.FindTable(request.Table)?.Info is { } table && findHome(table) is { } home
             ? RunAsync(scope, home, request, RequestName.None, [new(request.Table, table)], _ => readHere())
@@ -56,7 +56,7 @@ internal sealed class RequestForwarder(GatewayServices core)
     /// </param>
     public async Task<GeoResult<T>> RunAsync<T>(
         RequestState scope, RequestHome home, StoreRequest<T> request, RequestName name,
-        IReadOnlyList<KeyValuePair<TableRef, TableInfo>> tables, Func<bool, Task<GeoResult<T>>> executeHere, bool mayBeLarge = false)
+        IReadOnlyList<KeyValuePair<TableRef, TableDescriptor>> tables, Func<bool, Task<GeoResult<T>>> executeHere, bool mayBeLarge = false)
         where T : class
     {
         var rtt = TimeSpan.FromMicroseconds(core.RttMicros(home.Node));
@@ -143,7 +143,7 @@ internal sealed class RequestForwarder(GatewayServices core)
     }
 
     // Null if the view has changed since the request found its tables.
-    private ImmutableArray<ForwardedTable>? VersionsOf(IReadOnlyList<KeyValuePair<TableRef, TableInfo>> tables)
+    private ImmutableArray<ForwardedTable>? VersionsOf(IReadOnlyList<KeyValuePair<TableRef, TableDescriptor>> tables)
     {
         var versions = ImmutableArray.CreateBuilder<ForwardedTable>(tables.Count);
         foreach (var (name, table) in tables)

@@ -11,19 +11,19 @@ internal readonly record struct RequestHome(NodeId Node, string Region, RangeId 
 internal sealed class RequestHomes(GatewayServices core)
 {
     /// <summary>An upsert with generated defaults stays here. Another node could not tell them from its given values.</summary>
-    public RequestHome? OfWrite(TableInfo table, RowWrite write) =>
+    public RequestHome? OfWrite(TableDescriptor table, RowWrite write) =>
         RowLayout.Of(table).IsReadBefore(write) && write is not { Kind: WriteKind.Upsert, Sent: not null } ? Of(table, write.Key) : null;
 
-    public RequestHome? OfRead(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound) =>
+    public RequestHome? OfRead(TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound) =>
         bound is ReadBound.StrongRead && keys.Length is > 1 and <= GeoLimits.PageRowsMax && Of(table, keys[0]) is { } home
         && keys.Any(key => RangeOf(table, key)?.Id != home.Range) ? home : null;
 
     // Later pages are read at the timestamp of the first, which a replica in this region can serve.
-    public RequestHome? OfScan(TableInfo table, ScanRequest scan, ReadBound bound) =>
+    public RequestHome? OfScan(TableDescriptor table, ScanRequest scan, ReadBound bound) =>
         bound is ReadBound.StrongRead && scan.PageToken is null ? Of(table, scan.Prefix) : null;
 
     /// <summary>Global tables are read in every region, so reading them does not keep a transaction here.</summary>
-    public RequestHome? OfTransaction(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables)
+    public RequestHome? OfTransaction(TransactionRequest request, IReadOnlyDictionary<string, TableDescriptor> tables)
     {
         if (request.Reads.IsEmpty && request.Conditions.IsEmpty && !PlannedRequest.IsFor(request, tables))
         {
@@ -47,7 +47,7 @@ internal sealed class RequestHomes(GatewayServices core)
     }
 
     /// <summary>The same for a strong read of whole tables.</summary>
-    public RequestHome? OfTables(ImmutableArray<TableInfo> tables)
+    public RequestHome? OfTables(ImmutableArray<TableDescriptor> tables)
     {
         RequestHome? first = null;
         foreach (var table in tables)
@@ -77,7 +77,7 @@ internal sealed class RequestHomes(GatewayServices core)
         return first;
     }
 
-    private RequestHome? Of(TableInfo table, ImmutableArray<Datum> key) =>
+    private RequestHome? Of(TableDescriptor table, ImmutableArray<Datum> key) =>
         table.Spec.Locality is TableLocality.Regional ? Of(RangeOf(table, key)) : null;
 
     private RequestHome? Of(RangeDescriptor? range)
@@ -93,6 +93,6 @@ internal sealed class RequestHomes(GatewayServices core)
     }
 
     // Without a whole key, as for a scan or a key that is yet to be generated, the first range stands for the table.
-    private RangeDescriptor? RangeOf(TableInfo table, ImmutableArray<Datum> key) => core.Router.Find(
+    private RangeDescriptor? RangeOf(TableDescriptor table, ImmutableArray<Datum> key) => core.Router.Find(
         core.View, !key.IsEmpty && RowMapper.TryKey(table, key, out var stored) is null ? stored : RowLayout.Of(table).FirstKey);
 }

@@ -9,7 +9,7 @@ namespace OrleansGeo.Localities;
 /// <param name="partitions">The spans in each partition that may have rows.</param>
 /// <param name="descending">Whether the rows come in reverse order.</param>
 /// <param name="rowsWanted">The number of rows that will probably be enough; null if all are needed.</param>
-internal sealed class FragmentScan(TableInfo table, List<PartitionScan> partitions, bool descending, int? rowsWanted)
+internal sealed class FragmentScan(TableDescriptor table, List<PartitionScan> partitions, bool descending, int? rowsWanted)
 {
     /// <summary>The number of ranges that are asked at once.</summary>
     public const int PartsAtOnce = 16;
@@ -18,7 +18,7 @@ internal sealed class FragmentScan(TableInfo table, List<PartitionScan> partitio
 
     private int _rowsPerCall = Math.Clamp(rowsWanted ?? RowsPerCallMax, 1, RowsPerCallMax);
 
-    public TableInfo Table => table;
+    public TableDescriptor Table => table;
 
     public IReadOnlyList<PartitionScan> Partitions => partitions;
 

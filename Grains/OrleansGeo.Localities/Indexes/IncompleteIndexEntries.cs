@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 /// <param name="OldEntry">The entry that belongs to the row before the write, whether it exists or not; null for none.</param>
 /// <param name="NewEntry">The entry that belongs to the row after the write; null for none.</param>
 internal readonly record struct IncompleteEntryChange(
-    int Position, RowIndex Index, (TableInfo Table, ImmutableArray<Datum> Key) Row, IndexEntry? OldEntry, IndexEntry? NewEntry)
+    int Position, RowIndex Index, (TableDescriptor Table, ImmutableArray<Datum> Key) Row, IndexEntry? OldEntry, IndexEntry? NewEntry)
 {
     /// <summary>The keys under which another row with the same values would have its entry.</summary>
     public ImmutableArray<Key> ConflictingKeys => NewEntry is not { } newEntry ? []
@@ -32,7 +32,7 @@ internal sealed class IncompleteIndexEntries
     private readonly List<IncompleteEntryChange> _all = [];
 
     /// <summary>The keys that have to be read, each with its row.</summary>
-    public IEnumerable<(Key Place, (TableInfo Table, ImmutableArray<Datum> Key) Row)> Places =>
+    public IEnumerable<(Key Place, (TableDescriptor Table, ImmutableArray<Datum> Key) Row)> Places =>
         _all.SelectMany(one => one.Places.Select(place => (place, one.Row)));
 
     /// <summary>There are no such changes.</summary>
@@ -46,7 +46,7 @@ internal sealed class IncompleteIndexEntries
     /// </summary>
     /// <param name="found">What is stored under these keys.</param>
     /// <param name="writes">Receives the writes.</param>
-    public (RangeOutcome.Refused Refusal, TableInfo Table)? Settle(
+    public (RangeOutcome.Refused Refusal, TableDescriptor Table)? Settle(
         IReadOnlyDictionary<Key, FoundValue> found, IDictionary<Key, EntryWrite> writes)
     {
         var released = new HashSet<Key>();

@@ -8,13 +8,13 @@ namespace OrleansGeo.Localities;
 /// <param name="Row">The key of the row that needs the values.</param>
 /// <param name="IsWritten">The request writes this entry. Otherwise the entry is in another partition.</param>
 internal readonly record struct UniquenessCheck(
-    Key Entry, int Position, RowIndex Index, TableInfo Table, ImmutableArray<Datum> Row, bool IsWritten);
+    Key Entry, int Position, RowIndex Index, TableDescriptor Table, ImmutableArray<Datum> Row, bool IsWritten);
 
 /// <summary>An index entry after a request.</summary>
 /// <param name="Table">Its table.</param>
 /// <param name="Row">The key of its row.</param>
 /// <param name="Value">Its value; null when it is removed.</param>
-internal readonly record struct EntryWrite(TableInfo Table, ImmutableArray<Datum> Row, byte[]? Value);
+internal readonly record struct EntryWrite(TableDescriptor Table, ImmutableArray<Datum> Row, byte[]? Value);
 
 /// <summary>
 /// Computes the changes of index entries for all rows of a request together, because one row may take a unique value that another one gives
@@ -56,7 +56,7 @@ internal sealed class IndexChanges
     /// Adds the changes of entries in incomplete indexes. Returns null, or a refusal, for example because another row has the same values.
     /// </summary>
     /// <param name="found">What is stored under their keys.</param>
-    public (RangeOutcome.Refused Refusal, TableInfo Table)? Settle(IReadOnlyDictionary<Key, FoundValue> found) =>
+    public (RangeOutcome.Refused Refusal, TableDescriptor Table)? Settle(IReadOnlyDictionary<Key, FoundValue> found) =>
         Incomplete.Settle(found, _writes);
 
     /// <summary>Adds the change of a row under one stored key.</summary>
@@ -65,7 +65,7 @@ internal sealed class IndexChanges
     /// <param name="place">The stored key.</param>
     /// <param name="before">The encoded row before the write; null for none.</param>
     /// <param name="after">The encoded row after the write; null for none.</param>
-    public void Add(int position, (TableInfo Table, ImmutableArray<Datum> Key) row, Key place, byte[]? before, byte[]? after)
+    public void Add(int position, (TableDescriptor Table, ImmutableArray<Datum> Key) row, Key place, byte[]? before, byte[]? after)
     {
         var layout = RowLayout.Of(row.Table);
         if (layout.Indexes.IsEmpty || IsTooLarge || Failure is not null)
@@ -133,7 +133,7 @@ internal sealed class IndexChanges
         }
     }
 
-    private void RemoveEntry(RowLayout layout, (TableInfo Table, ImmutableArray<Datum> Key) row, IndexEntry entry)
+    private void RemoveEntry(RowLayout layout, (TableDescriptor Table, ImmutableArray<Datum> Key) row, IndexEntry entry)
     {
         if (PlantedBug.Is(BugEntryStays))
         {
@@ -145,7 +145,7 @@ internal sealed class IndexChanges
     }
 
     private void AddEntry(
-        RowLayout layout, (TableInfo Table, ImmutableArray<Datum> Key) row, IndexEntry entry, UniquenessCheck check, bool isUnchanged)
+        RowLayout layout, (TableDescriptor Table, ImmutableArray<Datum> Key) row, IndexEntry entry, UniquenessCheck check, bool isUnchanged)
     {
         Refusal ??= entry.CheckSize(check.Position, check.Index);
         _addedBytes += entry.Value.Length - (_writes.GetValueOrDefault(entry.Key).Value?.Length ?? 0);

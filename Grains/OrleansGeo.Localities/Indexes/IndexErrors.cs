@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 internal static class IndexErrors
 {
     /// <summary>The table has no index with this name.</summary>
-    public static GeoError NoIndex(TableInfo table, string name) => new(
+    public static GeoError NoIndex(TableDescriptor table, string name) => new(
         GeoErrorKind.Unprocessable,
         "unknown-index",
         table.Spec.Indexes.IsEmpty
@@ -25,7 +25,7 @@ internal static class IndexErrors
     /// <summary>Another row has the same values in a unique index.</summary>
     /// <param name="table">The table.</param>
     /// <param name="index">The index's id.</param>
-    public static GeoError Violation(TableInfo table, long index)
+    public static GeoError Violation(TableDescriptor table, long index)
     {
         // The refusal may have been recorded before the index was dropped.
         var spec = RowLayout.Of(table).Indexes.FirstOrDefault(one => one.State.Id == index)?.Spec;

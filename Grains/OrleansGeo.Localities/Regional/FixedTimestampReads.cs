@@ -45,7 +45,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     /// Makes the ranges check the schema version of a read, unless this node knows every change of the table up to its timestamp. A
     /// change that it has missed may have moved rows to partitions that it does not read.
     /// </summary>
-    public void RequireSchemaAt(RequestState scope, TableInfo table, HlcTimestamp at)
+    public void RequireSchemaAt(RequestState scope, TableDescriptor table, HlcTimestamp at)
     {
         var isKnown = core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at
             && core.View.TableOf(table.Id) is { } record && record.Info.SchemaVersion == table.SchemaVersion

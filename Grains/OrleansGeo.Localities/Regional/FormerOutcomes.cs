@@ -10,7 +10,8 @@ internal static class FormerOutcomes
     public const string BugForgets = "rewrites.forgets-outcomes";
 
     /// <summary>Runs a search with the version that the ranges of a replaced table accept. Returns the default if it is not kept.</summary>
-    public static async Task<T?> AskAsync<T>(GatewayServices core, RequestState scope, TableInfo former, Func<RequestState, Task<T>> search)
+    public static async Task<T?> AskAsync<T>(
+        GatewayServices core, RequestState scope, TableDescriptor former, Func<RequestState, Task<T>> search)
     {
         if (!core.View.Dropped.TryGetValue(former.Id, out var kept) || !DroppedTables.MayBeKept(core.View, kept.Info)
             || PlantedBug.Is(BugForgets))

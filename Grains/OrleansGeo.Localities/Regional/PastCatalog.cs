@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// <summary>The meaning of the name of a table at an earlier timestamp.</summary>
 /// <param name="Then">The definition that the table had; null if the name did not mean it.</param>
 /// <param name="Error">The reason why there is no definition.</param>
-internal readonly record struct PastTable(TableInfo? Then, GeoError? Error)
+internal readonly record struct PastTable(TableDescriptor? Then, GeoError? Error)
 {
     /// <summary>True if the name meant no table at all.</summary>
     public bool WasUnused { get; init; }
@@ -31,7 +31,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
     /// <param name="name">The name in the request.</param>
     /// <param name="table">The table that it means now.</param>
     /// <param name="when">The timestamp.</param>
-    public async Task<PastTable> FindAsync(RequestState scope, TableRef name, TableInfo table, ReadBound.At when)
+    public async Task<PastTable> FindAsync(RequestState scope, TableRef name, TableDescriptor table, ReadBound.At when)
     {
         var part = scope.Fork();
         var pin = new FixedReadTimestamp(when.Timestamp, when.LocalOnly, string.Empty, 0, when.Timestamp.WallMillis);
@@ -53,7 +53,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
         Facts: FactsOf(table, at).Add(SqlFacts.Column, column).Add(SqlFacts.State, SqlStates.UndefinedColumn));
 
     /// <summary>The error for a read of the predecessor of a table, whose key or names of columns differ from those of today.</summary>
-    public static GeoError OtherForm(TableInfo table, TableInfo former, HlcTimestamp at) => new(
+    public static GeoError OtherForm(TableDescriptor table, TableDescriptor former, HlcTimestamp at) => new(
         GeoErrorKind.Unprocessable, "table-not-at-timestamp",
         $"{table.Spec.Name} was rewritten or truncated after {at}, and its key or its columns have changed; read {former.Spec.Name}",
         "Geo-Consistency",
@@ -62,7 +62,7 @@ internal sealed class PastCatalog(GatewayServices core, FixedTimestampReads fixe
     private static ImmutableSortedDictionary<string, string> FactsOf(string table, HlcTimestamp at) =>
         ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.Table, table).Add("timestamp", at.ToString());
 
-    private static TableInfo? Decode(FoundValue found) =>
+    private static TableDescriptor? Decode(FoundValue found) =>
         found.Value is { } bytes ? SystemRecords.DecodeTable(bytes, found.Version).Info : null;
 
     private async Task<PastTable> FindAsync(RequestState scope, TableRef name, long id, FixedReadTimestamp pin)

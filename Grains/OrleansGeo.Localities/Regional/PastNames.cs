@@ -64,7 +64,7 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
     private static bool HasNoRows(object? value) => value is null or ScanPage { Rows.IsEmpty: true } or RowCount { Rows: 0 }
         || (value is Listing<VersionedRow?> rows && rows.Items.All(static row => row is null));
 
-    private static GeoError? CheckColumns(NamedRead read, TableInfo then, HlcTimestamp at)
+    private static GeoError? CheckColumns(NamedRead read, TableDescriptor then, HlcTimestamp at)
     {
         var now = read.Table.Info;
         var names = now.Spec.Columns.Select(static column => column.Name)
@@ -80,7 +80,7 @@ internal sealed class PastNames(GatewayServices core, FixedTimestampReads fixedR
             : null;
     }
 
-    private static int? IdOf(TableInfo table, string column) => table.IndexOf(column) is >= 0 and var at ? table.ColumnIds[at] : null;
+    private static int? IdOf(TableDescriptor table, string column) => table.IndexOf(column) is >= 0 and var at ? table.ColumnIds[at] : null;
 
     private static IEnumerable<string> ColumnsOf(ImmutableArray<ScanCondition> conditions) =>
         conditions.IsDefault ? [] : conditions.SelectMany(static one => one.IsGroup ? ColumnsOf(one.Operands) : [one.Column]);

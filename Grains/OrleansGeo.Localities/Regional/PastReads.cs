@@ -18,7 +18,7 @@ internal static class PastReads
     /// <param name="read">Reads by a definition of the table.</param>
     public static async Task<GeoResult<T>> RunAsync<T>(
         GatewayServices core, RequestState scope, TableRecord table, (ReadBound Bound, HlcTimestamp? Pinned) when,
-        Func<TableInfo, ReadBound, Task<GeoResult<T>>> read)
+        Func<TableDescriptor, ReadBound, Task<GeoResult<T>>> read)
         where T : class
     {
         var expected = when.Pinned ?? when.Bound switch
@@ -51,7 +51,8 @@ internal static class PastReads
     }
 
     /// <summary>The error for a timestamp at which the partitions of a table are not known.</summary>
-    public static GeoError TooOld(TableInfo table, HlcTimestamp oldest) => CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest)) with
+    public static GeoError TooOld(
+        TableDescriptor table, HlcTimestamp oldest) => CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest)) with
     {
         Detail = $"{table.Spec.Name} stopped being regional by row before all nodes were upgraded; "
             + $"the oldest timestamp that can be read is {oldest}",

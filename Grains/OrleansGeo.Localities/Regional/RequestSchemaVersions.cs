@@ -7,10 +7,10 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class RequestSchemaVersions
 {
-    private readonly List<TableInfo> _tables = [];
+    private readonly List<TableDescriptor> _tables = [];
 
     /// <summary>Returns true when it can matter which version of a table a request uses.</summary>
-    public static bool Matters(TableInfo table) =>
+    public static bool Matters(TableDescriptor table) =>
         table.MinSchemaVersion > 0 || !table.Spec.Indexes.IsEmpty || table.Spec.Locality is TableLocality.RegionalByRow
         || table.Spec.Expiry is not null;
 
@@ -18,16 +18,16 @@ internal sealed class RequestSchemaVersions
     public bool HasExpiry { get; private set; }
 
     /// <summary>The tables in the order in which they were added.</summary>
-    public IReadOnlyList<TableInfo> All => _tables;
+    public IReadOnlyList<TableDescriptor> All => _tables;
 
     /// <summary>Removes all but the first tables. The request must not depend on anything that it has read from the others.</summary>
     public void KeepFirst(int count) => _tables.RemoveRange(count, _tables.Count - count);
 
     /// <summary>Returns the table with an id; null if the request does not use it.</summary>
-    public TableInfo? Find(long id) => _tables.Find(table => table.Id == id);
+    public TableDescriptor? Find(long id) => _tables.Find(table => table.Id == id);
 
     /// <summary>Lets the request continue with another version of a table, if it uses that table.</summary>
-    public void Replace(TableInfo table)
+    public void Replace(TableDescriptor table)
     {
         if (_tables.FindIndex(one => one.Id == table.Id) is >= 0 and var position)
         {
@@ -36,14 +36,14 @@ internal sealed class RequestSchemaVersions
     }
 
     /// <summary>Returns the table of a stored key if its rows expire, else null. The key may be that of an index entry.</summary>
-    public TableInfo? ExpiringTableOf(Key key)
+    public TableDescriptor? ExpiringTableOf(Key key)
     {
         var partition = TableKeys.TableOf(key.Span);
         return _tables.Find(table => table.Spec.Expiry is not null && table.HomeOf(partition) is not null);
     }
 
     /// <summary>Adds a table. If the request has used several versions of it, the oldest one counts.</summary>
-    public void Add(TableInfo table)
+    public void Add(TableDescriptor table)
     {
         HasExpiry |= table.Spec.Expiry is not null;
         for (var i = 0; i < _tables.Count; i++)

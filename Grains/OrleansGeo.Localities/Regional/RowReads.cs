@@ -58,14 +58,14 @@ internal sealed class RowReads(
         PastReads.RunAsync(core, scope, table, (bound, null), (then, when) => ReadAsync(scope, then, key, rowKey, when));
 
     private Task<GeoResult<VersionedRow>> ReadAsync(
-        RequestState scope, TableInfo table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound) =>
+        RequestState scope, TableDescriptor table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound) =>
         table.Spec.Locality is TableLocality.RegionalByRow
             ? Regional.ReadAsync(scope, table, key, rowKey, bound)
             : ReadAtAsync(scope, table, key, rowKey, bound);
 
     /// <summary>Reads the row that is stored under a key.</summary>
     public async Task<GeoResult<VersionedRow>> ReadAtAsync(
-        RequestState scope, TableInfo table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound)
+        RequestState scope, TableDescriptor table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound)
     {
         if (bound is not ReadBound.StrongRead)
         {
@@ -80,7 +80,7 @@ internal sealed class RowReads(
 
     /// <summary>Reads what is stored under a key, with strong consistency. An expired row has no value.</summary>
     public async ValueTask<(FoundValue? Found, HlcTimestamp ReadAt, GeoError? Error)> FindAsync(
-        RequestState scope, TableInfo table, Key rowKey)
+        RequestState scope, TableDescriptor table, Key rowKey)
     {
         var end = await core.AskAsync(scope, rowKey, new RangeOperation.Get([rowKey], null));
         if (end.Outcome is not RangeOutcome.Found found)
@@ -141,13 +141,13 @@ internal sealed class RowReads(
 
     /// <summary>Reads the rows that are stored under some keys.</summary>
     public Task<GeoResult<Listing<VersionedRow?>>> ReadManyAtAsync(
-        RequestState scope, TableInfo table, Key[] rowKeys, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound) =>
+        RequestState scope, TableDescriptor table, Key[] rowKeys, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound) =>
         bound is ReadBound.StrongRead
             ? ReadStrongAsync(scope, table, rowKeys, keys)
             : ReadStaleAsync(scope, table, rowKeys, keys, bound);
 
     private async Task<GeoResult<Listing<VersionedRow?>>> ReadStrongAsync(
-        RequestState scope, TableInfo table, Key[] rowKeys, ImmutableArray<ImmutableArray<Datum>> keys)
+        RequestState scope, TableDescriptor table, Key[] rowKeys, ImmutableArray<ImmutableArray<Datum>> keys)
     {
         while (true)
         {
@@ -178,7 +178,7 @@ internal sealed class RowReads(
     }
 
     private async Task<GeoResult<Listing<VersionedRow?>>> ReadStaleAsync(
-        RequestState scope, TableInfo table, Key[] rowKeys, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
+        RequestState scope, TableDescriptor table, Key[] rowKeys, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
     {
         while (true)
         {
@@ -312,7 +312,7 @@ internal sealed class RowReads(
     }
 
     private static Listing<VersionedRow?> ToListing(
-        RequestState? strong, TableInfo table, List<KeyGroup> groups, ImmutableArray<ImmutableArray<Datum>> keys)
+        RequestState? strong, TableDescriptor table, List<KeyGroup> groups, ImmutableArray<ImmutableArray<Datum>> keys)
     {
         var rows = new VersionedRow?[keys.Length];
         foreach (var group in groups)
@@ -329,12 +329,12 @@ internal sealed class RowReads(
     }
 
     /// <summary>Returns the only row of a listing.</summary>
-    public static GeoResult<VersionedRow> First(GeoResult<Listing<VersionedRow?>> listing, TableInfo table) => !listing.IsOk
+    public static GeoResult<VersionedRow> First(GeoResult<Listing<VersionedRow?>> listing, TableDescriptor table) => !listing.IsOk
         ? new(null, listing.Error, listing.Meta)
         : new(listing.Value.Items[0], listing.Value.Items[0] is null ? NoRow(table) : null, listing.Meta);
 
     /// <summary>Returns the error for a row that does not exist.</summary>
-    public static GeoError NoRow(TableInfo table) =>
+    public static GeoError NoRow(TableDescriptor table) =>
         new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key");
 
     /// <summary>The keys of a read that one range holds.</summary>

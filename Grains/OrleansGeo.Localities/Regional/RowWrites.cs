@@ -30,7 +30,7 @@ internal sealed class RowWrites(
     }
 
     /// <summary>Names a write with an idempotency key. The position is that in its batch.</summary>
-    public static RequestName NameOf(TableRef name, TableInfo table, RowWrite write, string idempotencyKey, int position) =>
+    public static RequestName NameOf(TableRef name, TableDescriptor table, RowWrite write, string idempotencyKey, int position) =>
         IdempotencyTable.NameOf(RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Identity, write));
 
     /// <summary>Executes a request that writes one row.</summary>
@@ -89,7 +89,7 @@ internal sealed class RowWrites(
 
     // A write of a batch lacks values if its table was changed meanwhile. It must not get a key then: a repeated batch would get another.
     private async Task<(RowWrite Write, GeoError? Error)> CompleteAsync(
-        RequestState scope, TableInfo table, RowWrite write, string? idempotencyKey, bool isInBatch)
+        RequestState scope, TableDescriptor table, RowWrite write, string? idempotencyKey, bool isInBatch)
     {
         var layout = RowLayout.Of(table);
         if (isInBatch && layout.Defaults.MissingIn(write).Intersect(layout.KeyPositions).Any())
@@ -104,26 +104,26 @@ internal sealed class RowWrites(
 
     // A request that is repeated through this node is not forwarded, because one read finds its outcome.
     private Task<GeoResult<WriteResult>> WriteOnceAsync(
-        RequestState scope, TableRef tableName, TableInfo table, RowWrite write, RequestName name) =>
+        RequestState scope, TableRef tableName, TableDescriptor table, RowWrite write, RequestName name) =>
         idempotency.RunAsync(scope, name, () => idempotency.Remembers(new([.. name.Id]))
             ? WriteAsync(scope, table, write, name, mayRepeat: true, isRepeated: true)
             : WriteFirstAsync(scope, tableName, table, write, name, isNamed: true));
 
     private Task<GeoResult<WriteResult>> WriteFirstAsync(
-        RequestState scope, TableRef tableName, TableInfo table, RowWrite write, RequestName name, bool isNamed) =>
+        RequestState scope, TableRef tableName, TableDescriptor table, RowWrite write, RequestName name, bool isNamed) =>
         core.Homes.OfWrite(table, write) is { } home && !(scope.Options.SkipsTriggers && table.HasTriggersFor(write.Kind))
             ? ForwardAsync(scope, home, new(tableName, write), table, isNamed ? name : RequestForwarder.NameOf(name.Id), isNamed)
             : WriteAsync(scope, table, write, name, mayRepeat: isNamed, isRepeated: false);
 
     // A method of its own, so that other writes do not allocate the closure.
     private Task<GeoResult<WriteResult>> ForwardAsync(
-        RequestState scope, RequestHome home, Requests.WriteRow request, TableInfo table, RequestName name, bool isNamed) =>
+        RequestState scope, RequestHome home, Requests.WriteRow request, TableDescriptor table, RequestName name, bool isNamed) =>
         core.Forwarder.RunAsync(
             scope, home, request, name, [new(request.Table, table)],
             isOpen => WriteAsync(scope, table, request.Write, name, mayRepeat: isNamed || isOpen, isRepeated: false));
 
     private async Task<GeoResult<WriteResult>> WriteAsync(
-        RequestState scope, TableInfo table, RowWrite write, RequestName name, bool mayRepeat, bool isRepeated)
+        RequestState scope, TableDescriptor table, RowWrite write, RequestName name, bool mayRepeat, bool isRepeated)
     {
         if (mayRepeat && (isRepeated || !table.Earlier.IsEmpty)
             && await FindOutcomeAsync(scope, table, write, name, isRepeated) is { } known)
@@ -163,7 +163,7 @@ internal sealed class RowWrites(
     }
 
     private async Task<PlannedAnswer?> FindOutcomeAsync(
-        RequestState scope, TableInfo table, RowWrite write, RequestName name, bool isRepeated)
+        RequestState scope, TableDescriptor table, RowWrite write, RequestName name, bool isRepeated)
     {
         var earlier = await core.RunAsync(
             CostlyWork.HasCostlyHistory(table), () => EarlierRequest.Of(table, write, name.Id, scope.Options.Region, isRepeated));
@@ -172,7 +172,7 @@ internal sealed class RowWrites(
 
     /// <summary>Converts the result of a call to the answer to a write of one row.</summary>
     public static GeoResult<WriteResult> Answer(
-        RequestState scope, TableInfo table, ImmutableArray<Datum> key, KeyWrite write, CallEnd end)
+        RequestState scope, TableDescriptor table, ImmutableArray<Datum> key, KeyWrite write, CallEnd end)
     {
         switch (end.Outcome)
         {
@@ -192,7 +192,7 @@ internal sealed class RowWrites(
     }
 
     /// <summary>Converts the refusal of a write to an error.</summary>
-    public static GeoError Refusal(TableInfo table, RangeOutcome.Refused refused)
+    public static GeoError Refusal(TableDescriptor table, RangeOutcome.Refused refused)
     {
         var facts = refused.Current == HlcTimestamp.Zero
             ? null

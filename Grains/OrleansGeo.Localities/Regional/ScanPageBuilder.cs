@@ -9,7 +9,7 @@ internal sealed class ScanPageBuilder
     private const int ExaminedRowsMax = 100_000;
 
     private readonly IGatewayHost _host;
-    private readonly TableInfo _table;
+    private readonly TableDescriptor _table;
     private readonly ScanRequest _scan;
     private readonly RowFilter _filter;
     private readonly TableRef _name;
@@ -24,7 +24,8 @@ internal sealed class ScanPageBuilder
     private bool _isFull;
 
     private ScanPageBuilder(
-        IGatewayHost host, TableInfo table, TableRef name, ScanRequest scan, RowFilter filter, ImmutableArray<TablePartition> partitions)
+        IGatewayHost host, TableDescriptor table, TableRef name, ScanRequest scan, RowFilter filter,
+        ImmutableArray<TablePartition> partitions)
     {
         (_host, _name, Partitions) = (host, name, partitions);
         (_table, _scan, _filter, _layout) = (table, scan, filter, RowLayout.Of(table));
@@ -73,7 +74,7 @@ internal sealed class ScanPageBuilder
     public bool Descending { get; }
 
     /// <summary>The table.</summary>
-    public TableInfo Table => _table;
+    public TableDescriptor Table => _table;
 
     /// <summary>The secondary index, or null.</summary>
     public RowIndex? Index => _index;
@@ -149,7 +150,7 @@ internal sealed class ScanPageBuilder
     /// <param name="span">The span that is left to read.</param>
     /// <param name="pinned">The timestamp of the previous pages; null for the first page.</param>
     public static GeoError? TryPlan(
-        TableInfo table, TableRef name, ScanRequest scan, IGatewayHost host, out ScanPageBuilder page, out KeySpan span,
+        TableDescriptor table, TableRef name, ScanRequest scan, IGatewayHost host, out ScanPageBuilder page, out KeySpan span,
         out HlcTimestamp? pinned)
     {
         (page, span, pinned) = (null!, default, null);
@@ -360,7 +361,7 @@ internal sealed class ScanPageBuilder
         ? null
         : new(GeoErrorKind.Invalid, "bad-limit", $"the limit must be between 1 and {GeoLimits.PageRowsMax}", "limit");
 
-    private static GeoError? CheckColumns(TableInfo table, ScanRequest scan)
+    private static GeoError? CheckColumns(TableDescriptor table, ScanRequest scan)
     {
         foreach (var column in scan.Columns)
         {
@@ -379,13 +380,14 @@ internal sealed class ScanPageBuilder
             : new(GeoErrorKind.Unprocessable, "index-not-ready", $"the index {name} is being built or removed and cannot be read", "index");
     }
 
-    private static GeoError? TryPrefix(TableInfo table, ScanRequest scan, ImmutableArray<Datum> values, string field, out Key prefix) =>
+    private static GeoError? TryPrefix(
+        TableDescriptor table, ScanRequest scan, ImmutableArray<Datum> values, string field, out Key prefix) =>
         scan.Index is { } index
             ? RowLayout.Of(table).IndexOf(index)!.TryPrefix(values, field, out prefix, scan.KnowsIndex)
             : RowMapper.TryPrefix(table, values, field, out prefix);
 
     /// <summary>Finds the keys of a scan, without a partition. Returns null, or the error in its bounds.</summary>
-    public static GeoError? TrySpan(TableInfo table, ScanRequest scan, out KeySpan span)
+    public static GeoError? TrySpan(TableDescriptor table, ScanRequest scan, out KeySpan span)
     {
         span = default;
         if (TryPrefix(table, scan, scan.Prefix, "prefix", out var prefix) is { } badPrefix)

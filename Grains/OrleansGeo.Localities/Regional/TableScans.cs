@@ -16,7 +16,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
     /// <summary>Runs a scan or a count with the definition that its table had at its timestamp.</summary>
     public async Task<GeoResult<T>> WithTableAsync<T>(
-        RequestState scope, TableRef name, ScanRequest scan, ReadBound bound, Func<TableInfo, ReadBound, Task<GeoResult<T>>> read)
+        RequestState scope, TableRef name, ScanRequest scan, ReadBound bound, Func<TableDescriptor, ReadBound, Task<GeoResult<T>>> read)
         where T : class
     {
         var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
@@ -58,7 +58,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
     }
 
     /// <summary>Reads a page by a definition from <see cref="WithTableAsync"/>.</summary>
-    public async Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableInfo table, TableRef name, ScanRequest scan, ReadBound bound)
+    public async Task<GeoResult<ScanPage>> ScanAsync(
+        RequestState scope, TableDescriptor table, TableRef name, ScanRequest scan, ReadBound bound)
     {
         if (ScanPageBuilder.TryPlan(table, name, scan, core.Host, out var page, out var span, out var pinned) is { } invalid)
         {

@@ -31,7 +31,7 @@ internal static class Upserts
     }
 
     /// <summary>An upsert misses its row only if it cannot create it. Replaces that error by the reason.</summary>
-    public static GeoResult<WriteResult> WithRefusalOfNewRow(GeoResult<WriteResult> result, TableInfo table, RowWrite upsert) =>
+    public static GeoResult<WriteResult> WithRefusalOfNewRow(GeoResult<WriteResult> result, TableDescriptor table, RowWrite upsert) =>
         result.Error is { Code: RowWrites.MissingCode } && UpsertMapper.RefusalOfNewRow(table, upsert) is { } refusal
             ? result with { Error = refusal with { Detail = $"the row is new, and {refusal.Detail}" } }
             : result;

@@ -62,7 +62,7 @@ internal static class Domicile
         spec.Placement == PlacementPolicy.Restricted ? [home] : GroupOf(spec, home)?.Regions ?? [];
 
     /// <summary>Returns true when a table may have rows that must not be stored in one of its partitions.</summary>
-    public static bool ExcludesAny(GatewayServices core, TableInfo table, TablePartition partition)
+    public static bool ExcludesAny(GatewayServices core, TableDescriptor table, TablePartition partition)
     {
         if (core.View.Databases.GetValueOrDefault(table.Database)?.Spec is not { } spec)
         {

@@ -9,7 +9,7 @@ namespace OrleansGeo.Localities;
 internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int FenceVersion)
 {
     /// <summary>The definition by which the request was mapped, if that table was replaced since; else null.</summary>
-    public TableInfo? Replaced { get; init; }
+    public TableDescriptor? Replaced { get; init; }
 
     /// <summary>Maps a write of one row, once for each other key beside which its record may be. Mostly there is none.</summary>
     /// <param name="table">Its table.</param>
@@ -21,7 +21,7 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
     /// finds the record in one round trip.
     /// </param>
     public static IReadOnlyList<EarlierRequest> Of(
-        TableInfo table, RowWrite write, ImmutableArray<byte> requestId, string? region, bool isRepeated = false)
+        TableDescriptor table, RowWrite write, ImmutableArray<byte> requestId, string? region, bool isRepeated = false)
     {
         var others = Of(table, region, then => Map(then, write, requestId.AsSpan(), region));
         return isRepeated && (table.Spec.Locality is TableLocality.RegionalByRow || RowLayout.Of(table).IsReadBefore(write))
@@ -36,19 +36,19 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
     /// <param name="requestId">The request's id.</param>
     /// <param name="region">The home region that the client named; null without one.</param>
     public static IReadOnlyList<EarlierRequest> Of(
-        TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
+        TransactionRequest request, Dictionary<string, TableDescriptor> tables, ImmutableArray<byte> requestId, string? region) =>
         Of(tables[request.Writes[0].Table], region, then => Map(request, With(tables, then), requestId, region));
 
     /// <summary>Maps a transaction that is not valid now by the earlier versions of its tables, whose columns may have changed.</summary>
     public static IReadOnlyList<EarlierRequest> OfInvalid(
-        TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region)
+        TransactionRequest request, Dictionary<string, TableDescriptor> tables, ImmutableArray<byte> requestId, string? region)
     {
         var earlier = tables.Values.SelectMany(static table => table.Earlier).Select(static one => one.Table).ToList();
         var oldest = earlier.OrderByDescending(static table => (table.Id, table.SchemaVersion)).Aggregate(tables, With);
         var versions = earlier.Count == 0 ? [] : earlier.Select(then => With(tables, then)).Append(oldest);
         return [.. versions.Select(Mapped).OfType<EarlierRequest>().DistinctBy(static one => one.Anchor)];
 
-        EarlierRequest? Mapped(Dictionary<string, TableInfo> all) => Map(request, all, requestId, region) is not { } mapped ? null
+        EarlierRequest? Mapped(Dictionary<string, TableDescriptor> all) => Map(request, all, requestId, region) is not { } mapped ? null
             : new(mapped, mapped.AnchorIn(region), 0)
             {
                 Replaced = all[request.Writes[0].Table] is var first && first.Id != tables[request.Writes[0].Table].Id ? first : null,
@@ -56,7 +56,7 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
     }
 
     /// <summary>Maps a write with an idempotency key as every node does. Returns null if it is not valid.</summary>
-    public static StepWrite? MapNamed(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
+    public static StepWrite? MapNamed(TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
     {
         if (table.Spec.Locality is TableLocality.RegionalByRow)
         {
@@ -69,17 +69,17 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
     }
 
     // A transaction may use a table under several names.
-    private static Dictionary<string, TableInfo> With(Dictionary<string, TableInfo> tables, TableInfo then) =>
+    private static Dictionary<string, TableDescriptor> With(Dictionary<string, TableDescriptor> tables, TableDescriptor then) =>
         tables.ToDictionary(static one => one.Key, one => one.Value.Identity == then.Identity ? then : one.Value, StringComparer.Ordinal);
 
     private static PlannedRequest? Map(
-        TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
+        TransactionRequest request, Dictionary<string, TableDescriptor> tables, ImmutableArray<byte> requestId, string? region) =>
         PlannedRequest.TryMap(
             GeneratedDefaults.WithExamples(request, tables, HlcTimestamp.Zero), tables, requestId.AsSpan(), region, out var mapped) is null
             ? mapped : null;
 
     // A request that was not valid for the table as it was then cannot have been executed then.
-    private static List<EarlierRequest> Of(TableInfo table, string? region, Func<TableInfo, PlannedRequest?> map)
+    private static List<EarlierRequest> Of(TableDescriptor table, string? region, Func<TableDescriptor, PlannedRequest?> map)
     {
         var all = new List<EarlierRequest>();
         if (table.Earlier.IsEmpty)
@@ -105,10 +105,10 @@ internal sealed record EarlierRequest(PlannedRequest Request, Key Anchor, int Fe
         return all;
     }
 
-    private static IEnumerable<(Datum? Value, bool IsRandom)> KeyDefaultsOf(TableInfo table) => RowLayout.Of(table).KeyPositions
+    private static IEnumerable<(Datum? Value, bool IsRandom)> KeyDefaultsOf(TableDescriptor table) => RowLayout.Of(table).KeyPositions
         .Select(position => table.Spec.Columns[position]).Select(static column => (column.Default, column.HasRandomUuid));
 
-    private static PlannedRequest? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
+    private static PlannedRequest? Map(TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
     {
         write = RowLayout.Of(table).Defaults.WithExamples(write, HlcTimestamp.Zero);
         return MapNamed(table, write, requestId, region) is { } mapped ? PlannedRequest.Of(write, mapped) : null;

@@ -9,7 +9,7 @@ internal static class PartitionPages
     /// <summary>
     /// Finds the partitions that can have rows of a scan; none unless the table is regional by row. Returns null, or the error.
     /// </summary>
-    public static GeoError? TryChoose(TableInfo table, ScanRequest scan, out ImmutableArray<TablePartition> partitions)
+    public static GeoError? TryChoose(TableDescriptor table, ScanRequest scan, out ImmutableArray<TablePartition> partitions)
     {
         partitions = [];
         if (RowLayout.Of(table).Regions is not { } regions)
@@ -74,7 +74,7 @@ internal static class PartitionPages
     }
 
     // The values that all rows of a scan have, by position. An index element such as lower(email) is no column, so it fixes none.
-    private static Dictionary<int, Datum> FixedValues(TableInfo table, ScanRequest scan, ImmutableArray<string> keyColumns)
+    private static Dictionary<int, Datum> FixedValues(TableDescriptor table, ScanRequest scan, ImmutableArray<string> keyColumns)
     {
         var equal = scan.Where.Where(static condition => condition is { Operator: ScanOperator.Equal, Path.IsEmpty: true })
             .Select(static condition => (condition.Column, condition.Literal));

@@ -22,7 +22,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
 
     /// <summary>Reads a row.</summary>
     public async Task<GeoResult<VersionedRow>> ReadAsync(
-        RequestState scope, TableInfo table, ImmutableArray<Datum> key, Key name, ReadBound bound)
+        RequestState scope, TableDescriptor table, ImmutableArray<Datum> key, Key name, ReadBound bound)
     {
         var regions = RowLayout.Of(table).Regions!;
         var (home, error) = regions.PartitionOf(key.AsSpan());
@@ -46,7 +46,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
 
     /// <summary>Reads many rows at one timestamp.</summary>
     public async Task<GeoResult<Listing<VersionedRow?>>> ReadManyAsync(
-        RequestState scope, TableInfo table, Key[] names, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
+        RequestState scope, TableDescriptor table, Key[] names, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
     {
         var regions = RowLayout.Of(table).Regions!;
         if (regions.FollowsFromKey)
@@ -120,7 +120,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
     }
 
     /// <summary>Returns true when replicas in this region show that a stored key had no row a moment ago.</summary>
-    public async Task<bool> WasAbsentAsync(RequestState scope, TableInfo table, ImmutableArray<Datum> key, Key place)
+    public async Task<bool> WasAbsentAsync(RequestState scope, TableDescriptor table, ImmutableArray<Datum> key, Key place)
     {
         var then = await rows.ReadManyAtAsync(
             scope.Fork(), table, [place], [key], new ReadBound.Bounded(HintStalenessMs, LocalOnly: true));
@@ -129,7 +129,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
 
     /// <summary>Returns whether a row was in this node's region that long ago; true when that is not known.</summary>
     public async Task<bool> WasHereAsync(
-        RequestState scope, TableInfo table, ImmutableArray<Datum> key, Key name, TablePartition here, long agoMs)
+        RequestState scope, TableDescriptor table, ImmutableArray<Datum> key, Key name, TablePartition here, long agoMs)
     {
         var place = RowLayout.Of(table).Regions!.In(here, name);
         var then = await rows.ReadManyAtAsync(scope, table, [place], [key], new ReadBound.Exact(agoMs));
@@ -259,7 +259,7 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
     }
 
     private async Task<GeoResult<Listing<VersionedRow?>>> ReadStaleAsync(
-        RequestState scope, TableInfo table, Key[] names, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
+        RequestState scope, TableDescriptor table, Key[] names, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
     {
         scope.Schema.IsReliedOn = true;
         var regions = RowLayout.Of(table).Regions!;

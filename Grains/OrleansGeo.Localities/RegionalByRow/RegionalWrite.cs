@@ -25,7 +25,7 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     /// <param name="fallback">The partition of a new row whose key must contain a region and does not.</param>
     /// <param name="mapped">The mapped write.</param>
     public static GeoError? TryMap(
-        TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, TablePartition fallback, out RegionalWrite mapped)
+        TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, TablePartition fallback, out RegionalWrite mapped)
     {
         mapped = null!;
         var layout = RowLayout.Of(table);
@@ -74,7 +74,7 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     /// <summary>
     /// Returns the partition of a region. If it has none that accepts new rows, returns that of the primary region, or else any that does.
     /// </summary>
-    public static TablePartition FallbackOf(TableInfo table, string? region) =>
+    public static TablePartition FallbackOf(TableDescriptor table, string? region) =>
         (region is null ? null : table.OpenIn(region)) ?? table.OpenIn(table.HomeRegion)
         ?? table.Partitions.First(partition => partition.TakesRows && table.OpenIn(partition.Region) == partition);
 
@@ -82,7 +82,7 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     /// Adds the region to an insert that leaves it out although it is part of the key. A null region in a write that may create its row
     /// counts as not given, and is removed.
     /// </summary>
-    public static RowWrite Complete(TableInfo table, RowWrite write, TablePartition fallback)
+    public static RowWrite Complete(TableDescriptor table, RowWrite write, TablePartition fallback)
     {
         var layout = RowLayout.Of(table);
         if (write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Upsert && write.Values.Any(IsOpen))
@@ -104,7 +104,7 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     }
 
     // The gateway repeats the request with each newer catalog, until its deadline.
-    private static GeoError RuleInUse(TableInfo table) => GatewayServices.Outdated with
+    private static GeoError RuleInUse(TableDescriptor table) => GatewayServices.Outdated with
     {
         Detail = $"not every range of {table.Spec.Name} knows yet that its regions are no longer computed; nothing was done",
     };

@@ -32,7 +32,7 @@ internal sealed class RegionalWrites(GatewayServices core, PlannedRequests plann
     /// <param name="name">The request's id and body hash.</param>
     /// <param name="isNamed">The request has an idempotency key.</param>
     public async Task<GeoResult<WriteResult>> WriteAsync(
-        RequestState scope, TableInfo table, RowWrite write, RequestName name, bool isNamed)
+        RequestState scope, TableDescriptor table, RowWrite write, RequestName name, bool isNamed)
     {
         var regions = RowLayout.Of(table).Regions!;
         var origin = (core.Host.Self.Region, scope.Options.Region);
@@ -90,7 +90,7 @@ internal sealed class RegionalWrites(GatewayServices core, PlannedRequests plann
         return answer.ToResult(scope, table, mapped.Key);
     }
 
-    private static PlannedRequest AsPlanned(TableInfo table, RowWrite write, RegionalWrite mapped) =>
+    private static PlannedRequest AsPlanned(TableDescriptor table, RowWrite write, RegionalWrite mapped) =>
         PlannedRequest.Of(write, StepWrite.Of(table, mapped));
 
     // The row is not where it was expected. Replicas in this region know where it was a moment ago; this hint needs no wide-area hop.
@@ -119,7 +119,7 @@ internal sealed class RegionalWrites(GatewayServices core, PlannedRequests plann
 
     // The failure of a guard is not recorded.
     private static RangeOperation.Write Operation(
-        TableInfo table, KeyWrite write, RequestName name, bool isNamed, bool mustBeThere, bool isGuard) =>
+        TableDescriptor table, KeyWrite write, RequestName name, bool isNamed, bool mustBeThere, bool isGuard) =>
         new([write], name.Id, name.BodyHash, name.RetainMs, isNamed)
         {
             Checks = mustBeThere ? [new(write.Key, GuardOf(table, write), null, false)] : [],
@@ -128,7 +128,7 @@ internal sealed class RegionalWrites(GatewayServices core, PlannedRequests plann
         };
 
     // The range must not refuse a version that the row had before it was rehomed.
-    private static Precondition GuardOf(TableInfo table, KeyWrite write) => RehomedVersions.Concerns(table, write.Precondition)
+    private static Precondition GuardOf(TableDescriptor table, KeyWrite write) => RehomedVersions.Concerns(table, write.Precondition)
         ? Precondition.Exists with { IfMatch = write.Precondition.IfMatch }
         : Precondition.Exists;
 

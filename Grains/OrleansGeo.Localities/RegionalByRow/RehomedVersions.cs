@@ -13,7 +13,7 @@ internal sealed class RehomedVersions(GatewayServices core, RowReads rows)
     public const string BugMoveIsChange = "rehome.move-is-change";
 
     /// <summary>True if a precondition may name a version that a row had before it was rehomed.</summary>
-    public static bool Concerns(TableInfo table, Precondition precondition) => !precondition.IfMatch.IsEmpty
+    public static bool Concerns(TableDescriptor table, Precondition precondition) => !precondition.IfMatch.IsEmpty
         && table.Spec.Locality is TableLocality.RegionalByRow { Rehome: not RehomePolicy.Never } && !PlantedBug.Is(BugMoveIsChange);
 
     /// <summary>Returns the name of the request that moves a row as it was read; null if it has left the stored key meanwhile.</summary>

@@ -21,7 +21,7 @@ internal sealed class Rehoming(GatewayServices core, PlannedRequests planned, Re
     /// <param name="key">Its key.</param>
     /// <param name="row">The row, with its stored key and current version.</param>
     /// <param name="before">The version before the write; null for a read.</param>
-    public void Note(TableInfo table, ImmutableArray<Datum> key, FoundValue row, HlcTimestamp? before)
+    public void Note(TableDescriptor table, ImmutableArray<Datum> key, FoundValue row, HlcTimestamp? before)
     {
         var policy = ((TableLocality.RegionalByRow)table.Spec.Locality).Rehome;
         var regions = RowLayout.Of(table).Regions!;
@@ -39,10 +39,10 @@ internal sealed class Rehoming(GatewayServices core, PlannedRequests planned, Re
         }
     }
 
-    private bool MayLeave(TableInfo table, string home) => core.View.Databases.TryGetValue(table.Database, out var database)
+    private bool MayLeave(TableDescriptor table, string home) => core.View.Databases.TryGetValue(table.Database, out var database)
         && Domicile.GroupOf(database.Spec, home)?.Regions.Contains(core.Host.Self.Region) is not false;
 
-    private async Task MoveAsync(TableInfo table, ImmutableArray<Datum> key, Key from, TablePartition here)
+    private async Task MoveAsync(TableDescriptor table, ImmutableArray<Datum> key, Key from, TablePartition here)
     {
         _moving++;
         try

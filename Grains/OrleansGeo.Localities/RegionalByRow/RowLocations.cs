@@ -4,7 +4,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Table">Its table.</param>
 /// <param name="Key">Its key, as the user sees it.</param>
 /// <param name="Name">Its encoded key without a partition.</param>
-internal sealed record RowLocations(TableInfo Table, ImmutableArray<Datum> Key, Key Name)
+internal sealed record RowLocations(TableDescriptor Table, ImmutableArray<Datum> Key, Key Name)
 {
     public ImmutableArray<Datum> Key { get; init; } = RowLayout.Of(Table).AsStored(Key);
 
@@ -42,7 +42,7 @@ internal sealed record RowLocations(TableInfo Table, ImmutableArray<Datum> Key, 
         return null;
     }
 
-    private static ImmutableArray<Key> PlacesOf(TableInfo table, ImmutableArray<Datum> key, Key name)
+    private static ImmutableArray<Key> PlacesOf(TableDescriptor table, ImmutableArray<Datum> key, Key name)
     {
         if (RowLayout.Of(table).Regions is not { } regions)
         {

@@ -17,7 +17,7 @@ internal readonly record struct SingleRegionFastPath(RegionalWrite Write, TableP
     /// <param name="isNamed">The request has an idempotency key. So it can be tried only where its record is stored.</param>
     /// <param name="first">The first step.</param>
     public static GeoError? TryPlan(
-        TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, (string Node, string? Client) region, bool isNamed,
+        TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, (string Node, string? Client) region, bool isNamed,
         out SingleRegionFastPath first)
     {
         first = default;

@@ -62,7 +62,7 @@ internal sealed class CatalogReader(GatewayServices core)
         return former is null || former.Info.Id == table.Info.Id || IsAlike(former.Info, table.Info) ? (former, error)
             : (null, PastCatalog.OtherForm(table.Info, former.Info, at!.Value));
 
-        static bool IsAlike(TableInfo then, TableInfo now) => TableSuccession.HaveSameKey(then, now)
+        static bool IsAlike(TableDescriptor then, TableDescriptor now) => TableSuccession.HaveSameKey(then, now)
             && now.Spec.Columns.Zip(now.ColumnIds).All(one => then.IndexOf(one.First.Name) == then.ColumnIds.IndexOf(one.Second));
     }
 

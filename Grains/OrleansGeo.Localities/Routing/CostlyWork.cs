@@ -35,18 +35,18 @@ internal static class CostlyWork
 
     /// <summary>Does <see cref="WritePlanner.RemoveRows"/>, beside the gateway's thread if the entries are costly.</summary>
     public static ValueTask RemoveRowsAsync(
-        this WritePlanner planner, GatewayServices core, (TableInfo Table, FoundValue Stored)[] rows, bool isHidden) =>
+        this WritePlanner planner, GatewayServices core, (TableDescriptor Table, FoundValue Stored)[] rows, bool isHidden) =>
         core.RunAsync(Array.Exists(rows, static row => RowLayout.Of(row.Table).HasCostlyIndexes), () => planner.RemoveRows(rows, isHidden));
 
     /// <summary>True if the checks of one row of a table can take milliseconds.</summary>
-    public static bool HasCostlyChecks(TableInfo table) => RowLayout.Of(table).Constraints.AreCostly;
+    public static bool HasCostlyChecks(TableDescriptor table) => RowLayout.Of(table).Constraints.AreCostly;
 
     /// <summary>True if the index entries of some writes can take milliseconds, however small their rows are.</summary>
     public static bool HasCostlyEntries(StepWrite[] writes) =>
         Array.Exists(writes, static one => RowLayout.Of(one.Row.Table).HasCostlyIndexes);
 
     /// <summary>True if a table has earlier versions, and it can take milliseconds to map a row by each.</summary>
-    public static bool HasCostlyHistory(TableInfo table) =>
+    public static bool HasCostlyHistory(TableDescriptor table) =>
         !table.Earlier.IsEmpty && (HasCostlyChecks(table) || table.Earlier.Any(static earlier => HasCostlyChecks(earlier.Table)));
 
     private static Task<T> RunBesideAsync<TState, T>(GatewayServices core, TState state, Func<TState, T> work) =>

@@ -25,7 +25,7 @@ internal struct RequestSchema
     /// Adds the version of a table, if it matters. Once one table matters, all tables are added: one whose version does not matter now may
     /// have changed when the request uses it again.
     /// </summary>
-    public void AddVersionOf(TableInfo table)
+    public void AddVersionOf(TableDescriptor table)
     {
         if (Tables is not null || RequestSchemaVersions.Matters(table))
         {

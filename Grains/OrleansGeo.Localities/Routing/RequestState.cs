@@ -130,7 +130,7 @@ internal sealed class RequestState
     }
 
     /// <summary>Adds a table that the request uses.</summary>
-    public void AddTable(TableInfo table)
+    public void AddTable(TableDescriptor table)
     {
         _whole.SetSubject(table);
         _schema.AddVersionOf(table);

@@ -9,7 +9,7 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal struct RequestStatistics
 {
-    private TableInfo? _firstTable;
+    private TableDescriptor? _firstTable;
     private (RangeOperation Operation, RangeId Range, NodeId Node, TimeSpan Time) _slowestCall;
     private int _calls;
     private TimeSpan _pauses;
@@ -36,7 +36,7 @@ internal struct RequestStatistics
     }
 
     /// <summary>Names a table. The log shows the first.</summary>
-    public void NoteTable(TableInfo table) => _firstTable ??= table;
+    public void NoteTable(TableDescriptor table) => _firstTable ??= table;
 
     /// <summary>Names a statement that has ended. The log shows the slowest.</summary>
     public void NoteStatement(NamedStatement statement, double ms)

@@ -15,7 +15,7 @@ internal static class TooOldErrors
         Facts: ImmutableSortedDictionary<string, string>.Empty.Add("oldest", oldest.ToString()));
 
     /// <summary>Adds the setting of a table to an error of <see cref="Of"/>, and returns other errors unchanged.</summary>
-    public static GeoError WithSetting(GeoError error, TableInfo table, IGatewayHost host)
+    public static GeoError WithSetting(GeoError error, TableDescriptor table, IGatewayHost host)
     {
         if (error is not { Code: Code, Facts: { } facts } || facts.ContainsKey("table")
             || !HlcTimestamp.TryParse(facts.GetValueOrDefault("oldest"), out var oldest))
@@ -34,7 +34,7 @@ internal static class TooOldErrors
     }
 
     /// <summary>Describes how long a table keeps its versions.</summary>
-    public static string Setting(TableInfo table, IGatewayHost host) =>
+    public static string Setting(TableDescriptor table, IGatewayHost host) =>
         $"the table {table.Spec.Name} keeps old versions for "
         + DurationText.Of(TimeSpan.FromMilliseconds(VersionRetention.OfTable(table, host.VersionRetentionMs)))
         + (table.Spec.KeepVersions is null ? " (the default of keepVersions)" : " (keepVersions)");

@@ -35,10 +35,10 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     public Activity? Span { get; set; }
 
     /// <summary>The table with the shortest history among those that it uses.</summary>
-    public TableInfo? ShortestKept { get; private set; }
+    public TableDescriptor? ShortestKept { get; private set; }
 
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>.</summary>
-    public List<(TableInfo Table, Key Row)>? RowsToRemove { get; set; }
+    public List<(TableDescriptor Table, Key Row)>? RowsToRemove { get; set; }
 
     public List<WriteTurn>? Turns { get; set; }
 
@@ -93,7 +93,7 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <summary>
     /// Names a table. The log of slow requests shows the first, and an error about collected versions the one with the shortest history.
     /// </summary>
-    public void SetSubject(TableInfo table)
+    public void SetSubject(TableDescriptor table)
     {
         _statistics.NoteTable(table);
         if (ShortestKept is not { } other

@@ -2,8 +2,8 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The rule that computed the regions of a table's rows, shortly after its removal. A node that still has the rule looks for a row only in
-/// the computed region. So no write may break the rule until the ranges reject such nodes, which <see cref="EarlierTable.LeftAt"/> then
-/// records. These writes wait: placing them by the rule would record their requests in other places than later attempts use. Pure.
+/// the computed region. So no write may break the rule until the ranges reject such nodes, which <see cref="EarlierDescriptor.LeftAt"/>
+/// then records. These writes wait: placing them by the rule would record their requests in other places than later attempts use. Pure.
 /// </summary>
 internal static class FormerRegionRule
 {
@@ -11,10 +11,10 @@ internal static class FormerRegionRule
     public const string BugEndsAtOnce = "locality.rule-ends-at-once";
 
     /// <summary>True while some node may still rely on a rule that the table has lost.</summary>
-    public static bool IsInUse(TableInfo table) => TableWithRule(table) is not null;
+    public static bool IsInUse(TableDescriptor table) => TableWithRule(table) is not null;
 
     /// <summary>True if a write could leave a row in another region than such a rule gives.</summary>
-    public static bool MayBreak(TableInfo table, RowWrite write)
+    public static bool MayBreak(TableDescriptor table, RowWrite write)
     {
         if (write.Kind == WriteKind.Delete || TableWithRule(table) is not { } then)
         {
@@ -27,7 +27,7 @@ internal static class FormerRegionRule
             .Any(position => position == before.Position || before.DependsOn(position));
     }
 
-    private static TableInfo? TableWithRule(TableInfo table)
+    private static TableDescriptor? TableWithRule(TableDescriptor table)
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow { As: null } || PlantedBug.Is(BugEndsAtOnce))
         {

@@ -11,13 +11,13 @@ internal static class PastTables
     /// <summary>Test builds only: earlier timestamps are read in the partitions of today.</summary>
     public const string BugCurrentPartitions = "locality.reads-past-with-current-partitions";
 
-    // An entry stays in TableInfo.Earlier for at least this long after its end.
+    // An entry stays in TableDescriptor.Earlier for at least this long after its end.
     private const long EarlierKeptMs = 25 * 3600 * 1000;
 
-    private static readonly ConditionalWeakTable<TableInfo, TableInfo[]> s_former = [];
+    private static readonly ConditionalWeakTable<TableDescriptor, TableDescriptor[]> s_former = [];
 
     /// <summary>Returns the definition for a timestamp that is not before <see cref="KnownFrom"/>. Mostly it is the table itself.</summary>
-    public static TableInfo At(TableInfo table, HlcTimestamp at)
+    public static TableDescriptor At(TableDescriptor table, HlcTimestamp at)
     {
         for (var i = 0; i < table.FormerLayouts.Length && !PlantedBug.Is(BugCurrentPartitions); i++)
         {
@@ -50,7 +50,7 @@ internal static class PastTables
     }
 
     /// <summary>Returns the definition for a stored row at a timestamp; null if the region that it had is not known any more.</summary>
-    public static TableInfo? OfRow(TableInfo table, Key stored, HlcTimestamp at)
+    public static TableDescriptor? OfRow(TableDescriptor table, Key stored, HlcTimestamp at)
     {
         var partition = table.Partitions.Length == 1 ? table.Id : TableKeys.TableOf(stored.Span);
         return !IsUnrecorded(table, partition) ? At(table, at)
@@ -59,19 +59,19 @@ internal static class PastTables
     }
 
     /// <summary>Returns the layout that a table that is regional by row has now.</summary>
-    public static FormerLayout LayoutOf(TableInfo table, HlcTimestamp until) => new(
+    public static FormerLayout LayoutOf(TableDescriptor table, HlcTimestamp until) => new(
         until,
         table.ColumnIds[table.IndexOf(((TableLocality.RegionalByRow)table.Spec.Locality).Column)],
         [.. table.Partitions.Where(static one => one.Region.Length > 0).Select(static one => new TablePartition(one.Id, one.Region))]);
 
-    private static bool IsUnrecorded(TableInfo table, long partition) =>
+    private static bool IsUnrecorded(TableDescriptor table, long partition) =>
         table.HomeOf(partition) is { Length: 0 } && table.FormerHomeOf(partition) is null;
 
-    private static EarlierTable? LastWithRegion(TableInfo table, long partition) =>
+    private static EarlierDescriptor? LastWithRegion(TableDescriptor table, long partition) =>
         table.Earlier.LastOrDefault(earlier => earlier.Table.HomeOf(partition) is { Length: > 0 });
 
     // A region column that was added later has the value that it gave to the existing rows, like any added column.
-    private static TableInfo With(TableInfo table, FormerLayout layout)
+    private static TableDescriptor With(TableDescriptor table, FormerLayout layout)
     {
         var position = table.ColumnIds.IndexOf(layout.RegionColumnId);
         var then = position >= 0 ? table.Spec.Columns[position].Name : string.Empty;

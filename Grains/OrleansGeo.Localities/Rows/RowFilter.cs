@@ -13,7 +13,7 @@ internal sealed class RowFilter
     private RowFilter(RowLayout layout, ImmutableArray<ScanCondition> where) => (_layout, _where) = (layout, where);
 
     /// <summary>Checks the conditions against the table. Returns null when they are valid.</summary>
-    public static GeoError? TryCreate(TableInfo table, ImmutableArray<ScanCondition> where, out RowFilter filter)
+    public static GeoError? TryCreate(TableDescriptor table, ImmutableArray<ScanCondition> where, out RowFilter filter)
     {
         var layout = RowLayout.Of(table);
         foreach (var condition in where)

@@ -6,10 +6,10 @@ using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Localities;
 
-/// <summary>The columns of a table, as needed to convert rows. Created once for each <see cref="TableInfo"/>.</summary>
+/// <summary>The columns of a table, as needed to convert rows. Created once for each <see cref="TableDescriptor"/>.</summary>
 internal sealed class RowLayout
 {
-    private static readonly ConditionalWeakTable<TableInfo, RowLayout> s_layouts = [];
+    private static readonly ConditionalWeakTable<TableDescriptor, RowLayout> s_layouts = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
     private readonly Datum[] _missing;
     private readonly ColumnHistory?[] _histories;
@@ -21,7 +21,7 @@ internal sealed class RowLayout
     // Found at the first use, so that a node that never writes the table does not load ICU.
     private StrongBox<GeoError?>? _indexRefusal;
 
-    private RowLayout(TableInfo table)
+    private RowLayout(TableDescriptor table)
     {
         Table = table;
         var columns = table.Spec.Columns;
@@ -62,7 +62,7 @@ internal sealed class RowLayout
     }
 
     /// <summary>The table.</summary>
-    public TableInfo Table { get; }
+    public TableDescriptor Table { get; }
 
     /// <summary>The type of each column.</summary>
     public ImmutableArray<StoredType> Types { get; }
@@ -112,7 +112,7 @@ internal sealed class RowLayout
     public RowReferences References => field ??= new(this);
 
     /// <summary>Returns the layout of a table.</summary>
-    public static RowLayout Of(TableInfo table) => s_layouts.GetValue(table, static table => new(table));
+    public static RowLayout Of(TableDescriptor table) => s_layouts.GetValue(table, static table => new(table));
 
     /// <summary>Returns the type of a valid column.</summary>
     public static StoredType TypeOf(ColumnSpec column) =>

@@ -23,14 +23,15 @@ internal static class RowMapper
     /// <param name="key">The row's key with defaults.</param>
     /// <param name="mapped">The write for the range.</param>
     public static GeoError? TryMap(
-        TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped) =>
+        TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped) =>
         write.Kind == WriteKind.Upsert
             ? UpsertMapper.TryMap(table, write, requestId, out key, out mapped)
             : TryMapAs(write.Kind, table, write, requestId, out key, out mapped);
 
     /// <summary>Does the same, with the kind of the write for the range. Only that of an upsert differs from the user's kind.</summary>
     public static GeoError? TryMapAs(
-        WriteKind kind, TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped)
+        WriteKind kind, TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key,
+        out KeyWrite mapped)
     {
         mapped = null!;
         var layout = RowLayout.Of(table);
@@ -116,7 +117,7 @@ internal static class RowMapper
     }
 
     /// <summary>Returns the error for a null in a column that accepts none.</summary>
-    public static GeoError NullError(TableInfo table, string column) =>
+    public static GeoError NullError(TableDescriptor table, string column) =>
         ConstraintFacts.NullIn(table, column, NullNotAllowed, $"the column {column} must not be null");
 
     /// <summary>True if a write combines this value with the stored one, instead of replacing it.</summary>
@@ -124,7 +125,7 @@ internal static class RowMapper
         write.Kind == WriteKind.Merge && value.Type == DatumType.Json && value.AsJson().AsSpan().TrimStart().StartsWith('{');
 
     /// <summary>Converts a key to its stored form. Returns null when the key is valid.</summary>
-    public static GeoError? TryKey(TableInfo table, ImmutableArray<Datum> key, out Key rowKey)
+    public static GeoError? TryKey(TableDescriptor table, ImmutableArray<Datum> key, out Key rowKey)
     {
         rowKey = default;
         if (CheckKeyValues(table, key, key.Length == table.Spec.PrimaryKey.Length) is { } error)
@@ -137,7 +138,7 @@ internal static class RowMapper
     }
 
     /// <summary>Finds the bytes that all keys with these first values share. Returns null when the values are valid.</summary>
-    public static GeoError? TryPrefix(TableInfo table, ImmutableArray<Datum> values, string field, out Key prefix)
+    public static GeoError? TryPrefix(TableDescriptor table, ImmutableArray<Datum> values, string field, out Key prefix)
     {
         prefix = default;
         if (CheckKeyValues(table, values, values.Length <= table.Spec.PrimaryKey.Length) is { } error)
@@ -165,7 +166,7 @@ internal static class RowMapper
         : null;
 
     /// <summary>Converts what was found at a key to a row for users; null when there is no row.</summary>
-    public static VersionedRow? ToRow(TableInfo table, ImmutableArray<Datum> key, FoundValue found)
+    public static VersionedRow? ToRow(TableDescriptor table, ImmutableArray<Datum> key, FoundValue found)
     {
         var layout = RowLayout.Of(table);
         key = layout.AsStored(key);
@@ -225,7 +226,7 @@ internal static class RowMapper
         return layout.CheckDeclared(position, value, name);
     }
 
-    private static GeoError? CheckKeyValues(TableInfo table, ImmutableArray<Datum> key, bool lengthFits)
+    private static GeoError? CheckKeyValues(TableDescriptor table, ImmutableArray<Datum> key, bool lengthFits)
     {
         if (!lengthFits)
         {

@@ -12,7 +12,7 @@ internal sealed class RowRegions
     private const string ClosedCode = "region-closed";
     private const string RegionFact = "region";
 
-    private readonly TableInfo _table;
+    private readonly TableDescriptor _table;
     private readonly int[] _keyPositions;
     private readonly ImmutableArray<StoredType> _types;
     private readonly int _inKey;
@@ -21,7 +21,7 @@ internal sealed class RowRegions
     private readonly byte[][] _prefixes;
 
     internal RowRegions(
-        TableInfo table, TableLocality.RegionalByRow locality, int[] keyPositions, Func<string, int> positionOf,
+        TableDescriptor table, TableLocality.RegionalByRow locality, int[] keyPositions, Func<string, int> positionOf,
         ImmutableArray<StoredType> types)
     {
         _types = types;

@@ -11,7 +11,7 @@ internal static class UpsertMapper
 {
     /// <inheritdoc cref="RowMapper.TryMap"/>
     public static GeoError? TryMap(
-        TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped)
+        TableDescriptor table, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key, out KeyWrite mapped)
     {
         var layout = RowLayout.Of(table);
         var ids = IdsOfChanged(layout, write);
@@ -32,7 +32,7 @@ internal static class UpsertMapper
         write.Kind == WriteKind.Upsert && IdsOfChanged(layout, write).Length == layout.ValueIds.Length;
 
     /// <summary>Returns the reason why an upsert cannot create its row; null if it can.</summary>
-    public static GeoError? RefusalOfNewRow(TableInfo table, RowWrite write) =>
+    public static GeoError? RefusalOfNewRow(TableDescriptor table, RowWrite write) =>
         RowMapper.TryMapAs(WriteKind.Put, table, write, [], out _, out _);
 
     /// <summary>Returns the insert of the row that a mapped upsert would create.</summary>

@@ -18,7 +18,7 @@ internal sealed record GroupedRow(int Position, RowWrite Write, StepWrite Mapped
 /// Writes of an import that one transaction can execute. They are in the order of their anchors, or of the batch if they
 /// <see cref="KeepsOrder">may need earlier ones</see>. Pure.
 /// </summary>
-internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
+internal sealed record RowGroup(TableDescriptor Table, GroupedRow[] Rows)
 {
     private const int RowsMax = 200;
     private const int BytesMax = 128 << 10;
@@ -35,7 +35,8 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     /// <param name="positions">The positions.</param>
     /// <param name="idempotencyKey">The idempotency key of the batch.</param>
     /// <param name="region">The home region that the client named; null without one.</param>
-    public static List<RowGroup> Of(TableInfo table, Requests.ImportRows batch, int[] positions, string idempotencyKey, string? region)
+    public static List<RowGroup> Of(
+        TableDescriptor table, Requests.ImportRows batch, int[] positions, string idempotencyKey, string? region)
     {
         var rows = positions.Select(position => Map(table, batch, position, idempotencyKey, region)).OfType<GroupedRow>()
             .GroupBy(static row => row.Mapped.Row.Name).Where(static same => same.Count() == 1).Select(static same => same.First())
@@ -62,15 +63,16 @@ internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
     public (PlannedRequest Request, Dictionary<Key, RequestName> Names) ToTransaction() => (
         new(
             new(TransactionIsolation.Serializable, [], [], [.. Rows.Select(row => new TransactionWrite(Table.Spec.Name, row.Write))]),
-            ImmutableDictionary<string, TableInfo>.Empty.Add(Table.Spec.Name, Table), [], [], [.. Rows.Select(static row => row.Mapped)]),
+            ImmutableDictionary<string, TableDescriptor>.Empty.Add(Table.Spec.Name, Table), [], [],
+            [.. Rows.Select(static row => row.Mapped)]),
         Rows.ToDictionary(static row => row.Anchor, static row => row.Name));
 
-    private static bool NeedsOrder(TableInfo table) =>
+    private static bool NeedsOrder(TableDescriptor table) =>
         table.HasTriggersFor(WriteKind.Put) || table.Spec.ForeignKeys.Any(key => key.Link!.Parent == table.Id);
 
     private static long PartitionOf(GroupedRow row) => TableKeys.TableOf(row.Anchor.Span);
 
-    private static GroupedRow? Map(TableInfo table, Requests.ImportRows batch, int position, string idempotencyKey, string? region)
+    private static GroupedRow? Map(TableDescriptor table, Requests.ImportRows batch, int position, string idempotencyKey, string? region)
     {
         var write = batch.Writes[position];
         var name = RowWrites.NameOf(batch.Table, table, write, idempotencyKey, position);

@@ -29,7 +29,7 @@ internal sealed class RowImport(
     // True if an attempt has begun in a table that this one has replaced.
     private bool _hasBegunBefore;
 
-    private TableInfo Table => _table.Info;
+    private TableDescriptor Table => _table.Info;
 
     // Index entries change in a transaction with their row. A table that was regional by row may have the records of this request anywhere.
     private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
@@ -71,9 +71,9 @@ internal sealed class RowImport(
         return scope.Ok(new ImportedRows(_errors.Length - failures.Length, _created, _version, failures));
     }
 
-    private static bool IsByRow(TableInfo table) => table.Spec.Locality is TableLocality.RegionalByRow;
+    private static bool IsByRow(TableDescriptor table) => table.Spec.Locality is TableLocality.RegionalByRow;
 
-    private static bool NeedsTransactions(TableInfo table) =>
+    private static bool NeedsTransactions(TableDescriptor table) =>
         IsByRow(table) || !table.Spec.Indexes.IsEmpty || !table.Spec.ForeignKeys.IsEmpty || table.HasTriggersFor(WriteKind.Put);
 
     private async Task WriteRunsAsync(RequestState scope, TableRecord table)

@@ -20,7 +20,7 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
     /// <param name="database">The database that the request names.</param>
     /// <param name="writes">The batch.</param>
     /// <param name="idempotencyKey">Its idempotency key. Generated values are derived from it as for single writes.</param>
-    public static SortedBatch Of(TableInfo table, string database, ImmutableArray<RowWrite> writes, string idempotencyKey)
+    public static SortedBatch Of(TableDescriptor table, string database, ImmutableArray<RowWrite> writes, string idempotencyKey)
     {
         if (!writes.All(IsPlain))
         {
@@ -60,13 +60,13 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
     };
 
     // Null if the key is invalid.
-    private static KeyWrite? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> id) =>
+    private static KeyWrite? Map(TableDescriptor table, RowWrite write, ReadOnlySpan<byte> id) =>
         RowMapper.TryMap(table, write, id, out var key, out var mapped) is null ? ForRange(table, write, mapped)
         : RowMapper.TryKey(table, key, out var stored) is null ? KeyWrite.Nothing(stored)
         : null;
 
     // A range cannot test a check or compute a generated column. If an upsert needs that for an existing row, the run only creates rows.
-    private static KeyWrite ForRange(TableInfo table, RowWrite write, KeyWrite mapped) =>
+    private static KeyWrite ForRange(TableDescriptor table, RowWrite write, KeyWrite mapped) =>
         mapped.Kind is WriteKind.Put or WriteKind.Insert || !RowLayout.Of(table).Constraints.NeedsStoredRow(write) ? mapped
         : mapped.Kind == WriteKind.Upsert ? UpsertMapper.InsertOf(mapped)
         : KeyWrite.Nothing(mapped.Key);

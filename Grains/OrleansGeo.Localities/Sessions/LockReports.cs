@@ -116,7 +116,7 @@ internal sealed class LockReports(GatewayServices core)
 
     private LockTarget? TargetOf(long table) => core.View.TableOf(table) is { } record ? TargetOf(record.Info) : null;
 
-    private static LockTarget TargetOf(TableInfo table) => new(LockKind.Table, table.Database, table.Spec.Name, table.Identity, 0);
+    private static LockTarget TargetOf(TableDescriptor table) => new(LockKind.Table, table.Database, table.Spec.Name, table.Identity, 0);
 
     private LockWait WaitOf(long since, ImmutableArray<LockBlocker> blockers)
     {

@@ -9,11 +9,11 @@ internal sealed class OneShotBody : ITransactionBody
     private readonly TransactionReads _transactionReads;
     private readonly TransactionRequest _request;
     private readonly MappedTransaction _mapped;
-    private readonly IReadOnlyDictionary<string, TableInfo> _tables;
+    private readonly IReadOnlyDictionary<string, TableDescriptor> _tables;
 
     public OneShotBody(
         TransactionReads transactionReads, TransactionRequest request, MappedTransaction mapped,
-        IReadOnlyDictionary<string, TableInfo> tables)
+        IReadOnlyDictionary<string, TableDescriptor> tables)
     {
         (_transactionReads, _request, _mapped, _tables) = (transactionReads, request, mapped, tables);
         Plan = new(mapped.Writes, ChecksOf(mapped));

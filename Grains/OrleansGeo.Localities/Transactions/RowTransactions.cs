@@ -84,13 +84,13 @@ internal sealed class RowTransactions(
     }
 
     // The versions of one table make the rows of all tables be mapped again.
-    private ValueTask<T> MapEarlierAsync<T>(Dictionary<string, TableInfo> tables, Func<T> map) => core.RunAsync(
+    private ValueTask<T> MapEarlierAsync<T>(Dictionary<string, TableDescriptor> tables, Func<T> map) => core.RunAsync(
         tables.Values.Any(static table => !table.Earlier.IsEmpty)
         && tables.Values.Any(static table => CostlyWork.HasCostlyChecks(table) || CostlyWork.HasCostlyHistory(table)), map);
 
     // It uses no state of the node that can change. The attempt does.
     private (Attempt? Attempt, GeoError? Invalid) Map(
-        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> id, bool isNamed)
+        RequestState scope, TransactionRequest request, Dictionary<string, TableDescriptor> tables, ImmutableArray<byte> id, bool isNamed)
     {
         if (PlannedRequest.IsFor(request, tables))
         {
@@ -112,7 +112,8 @@ internal sealed class RowTransactions(
 
     // A transaction with an idempotency key may have been valid, and executed, before a column was changed.
     private async Task<GeoResult<TransactionResult>> RefuseAsync(
-        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte>? id, GeoError invalid)
+        RequestState scope, TransactionRequest request, Dictionary<string, TableDescriptor> tables, ImmutableArray<byte>? id,
+        GeoError invalid)
     {
         if (id is not { } named || request.Writes.IsEmpty
             || await MapEarlierAsync(tables, () => EarlierRequest.OfInvalid(request, tables, named, scope.Options.Region))
@@ -153,10 +154,10 @@ internal sealed class RowTransactions(
         new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed).RunAsync();
 
     // A table that does not exist is left out. The mapping then reports the step that uses it.
-    private async Task<(Dictionary<string, TableInfo>? Tables, GeoError? Error)> TablesAsync(
+    private async Task<(Dictionary<string, TableDescriptor>? Tables, GeoError? Error)> TablesAsync(
         RequestState scope, string database, TransactionRequest request)
     {
-        var tables = new Dictionary<string, TableInfo>(StringComparer.Ordinal);
+        var tables = new Dictionary<string, TableDescriptor>(StringComparer.Ordinal);
         foreach (var name in TransactionMapper.TableNames(request))
         {
             var (record, error) = await catalog.TableAsync(scope, new(database, name));

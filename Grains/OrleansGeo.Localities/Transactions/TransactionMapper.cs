@@ -57,7 +57,7 @@ internal static class TransactionMapper
     /// <param name="requestId">The request id, from which generated values are derived.</param>
     /// <param name="mapped">The transaction as ranges see it.</param>
     public static GeoError? TryMap(
-        TransactionRequest transaction, IReadOnlyDictionary<string, TableInfo> tables, ReadOnlySpan<byte> requestId,
+        TransactionRequest transaction, IReadOnlyDictionary<string, TableDescriptor> tables, ReadOnlySpan<byte> requestId,
         out MappedTransaction mapped)
     {
         mapped = null!;
@@ -138,7 +138,7 @@ internal static class TransactionMapper
     private static ImmutableArray<Datum> Plain(ImmutableArray<Datum> key) => [.. key.Select(static value => value.WithoutTrailingZeros())];
 
     private static GeoError? TryWrites(
-        ImmutableArray<TransactionWrite> given, IReadOnlyDictionary<string, TableInfo> tables, ReadOnlySpan<byte> requestId,
+        ImmutableArray<TransactionWrite> given, IReadOnlyDictionary<string, TableDescriptor> tables, ReadOnlySpan<byte> requestId,
         out ImmutableArray<KeyWrite> writes, out ImmutableArray<ImmutableArray<Datum>> keys)
     {
         (writes, keys) = ([], []);
@@ -176,7 +176,7 @@ internal static class TransactionMapper
     }
 
     private static GeoError? TryCondition(
-        IReadOnlyDictionary<string, TableInfo> tables, TransactionCondition condition, out MappedCondition mapped)
+        IReadOnlyDictionary<string, TableDescriptor> tables, TransactionCondition condition, out MappedCondition mapped)
     {
         mapped = null!;
         if (TryKey(tables, condition.Table, condition.Key, out var table, out var key) is { } error)
@@ -208,7 +208,8 @@ internal static class TransactionMapper
     };
 
     private static GeoError? TryKey(
-        IReadOnlyDictionary<string, TableInfo> tables, string name, ImmutableArray<Datum> key, out TableInfo table, out Key rowKey)
+        IReadOnlyDictionary<string, TableDescriptor> tables, string name, ImmutableArray<Datum> key, out TableDescriptor table,
+        out Key rowKey)
     {
         rowKey = default;
         return tables.TryGetValue(name, out table!) ? RowMapper.TryKey(table, key, out rowKey) : NoTable(name);
@@ -270,7 +271,7 @@ internal static class TransactionRefusals
     /// <param name="request">The request.</param>
     /// <param name="tables">Its tables by name.</param>
     /// <param name="refused">The refusal, with the position in the request.</param>
-    public static GeoError Of(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables, RangeOutcome.Refused refused)
+    public static GeoError Of(TransactionRequest request, IReadOnlyDictionary<string, TableDescriptor> tables, RangeOutcome.Refused refused)
     {
         // Earlier builds recorded some refusals with a position in the gateway's plan. Such records are kept for 24 hours.
         var position = refused.Position;

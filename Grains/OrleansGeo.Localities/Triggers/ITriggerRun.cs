@@ -4,7 +4,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Table">The table.</param>
 /// <param name="Kind">The kind.</param>
 /// <param name="Columns">The positions of the columns that an update names.</param>
-internal sealed record TableEvent(TableInfo Table, TriggerEvent Kind, ImmutableArray<int> Columns)
+internal sealed record TableEvent(TableDescriptor Table, TriggerEvent Kind, ImmutableArray<int> Columns)
 {
     /// <summary>True if it is the action of a foreign key.</summary>
     public bool IsOfAction { get; init; }

@@ -15,11 +15,11 @@ internal static class TriggerErrors
     public static GeoError Of(GeoError error) => new GeoError(GeoErrorKind.Unprocessable, Code, error.Detail, Facts: error.Facts)
         .WithState(error.Facts?.GetValueOrDefault(SqlFacts.State) ?? SqlStates.InvalidParameterValue);
 
-    public static GeoError Unsupported(TableInfo table, string what) =>
+    public static GeoError Unsupported(TableDescriptor table, string what) =>
         new GeoError(GeoErrorKind.Unprocessable, Code, $"a trigger of \"{table.Spec.Name}\" {what}, which only a statement of SQL on "
             + "that table allows").WithState(SqlStates.FeatureNotSupported, table);
 
-    public static GeoError ChangedTwice(TableInfo table) =>
+    public static GeoError ChangedTwice(TableDescriptor table) =>
         new GeoError(GeoErrorKind.Unprocessable, Code, $"a trigger has changed a row of \"{table.Spec.Name}\" that was about to be "
             + "written; use an AFTER trigger").WithState(SqlStates.TriggeredDataChange, table);
 

@@ -85,7 +85,7 @@ internal sealed class TriggeredWriter(
         return TriggerErrors.FaultOf(error, cause: 0);
     }
 
-    private static TableEvent ChangeOf(TableInfo table, RowWrite write, bool exists) => write.Kind switch
+    private static TableEvent ChangeOf(TableDescriptor table, RowWrite write, bool exists) => write.Kind switch
     {
         WriteKind.Delete => new(table, TriggerEvent.Delete, []),
         WriteKind.Put when exists => new(table, TriggerEvent.Update, [.. RowLayout.Of(table).ValuePositions]),

@@ -64,9 +64,9 @@ internal sealed class RowRequestUse(GatewayServices core)
         }
     }
 
-    private static bool HasForeignKeys(TableInfo table) => !table.Spec.ForeignKeys.IsEmpty || !table.Referrers.IsEmpty;
+    private static bool HasForeignKeys(TableDescriptor table) => !table.Spec.ForeignKeys.IsEmpty || !table.Referrers.IsEmpty;
 
-    private static void AddWrites(UsedTablesBuilder used, TableInfo table, IEnumerable<RowWrite> writes)
+    private static void AddWrites(UsedTablesBuilder used, TableDescriptor table, IEnumerable<RowWrite> writes)
     {
         foreach (var same in writes.GroupBy(static write => write.Kind))
         {
@@ -123,7 +123,7 @@ internal sealed class RowRequestUse(GatewayServices core)
     private UsedTables TablesOf(string database, IEnumerable<string> read, ImmutableArray<TransactionWrite> writes)
     {
         var used = new UsedTablesBuilder(core.View);
-        foreach (var table in read.Distinct(StringComparer.Ordinal).Select(Find).OfType<TableInfo>())
+        foreach (var table in read.Distinct(StringComparer.Ordinal).Select(Find).OfType<TableDescriptor>())
         {
             used.AddRead(table);
         }
@@ -138,6 +138,6 @@ internal sealed class RowRequestUse(GatewayServices core)
 
         return used.Build();
 
-        TableInfo? Find(string name) => core.View.FindTable(new(database, name))?.Info;
+        TableDescriptor? Find(string name) => core.View.FindTable(new(database, name))?.Info;
     }
 }

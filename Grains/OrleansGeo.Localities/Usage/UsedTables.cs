@@ -26,21 +26,21 @@ internal sealed class UsedTablesBuilder(SystemView view)
     private readonly List<long> _read = [];
     private readonly List<long> _written = [];
 
-    public void AddRead(TableInfo table) => _read.Add(table.Id);
+    public void AddRead(TableDescriptor table) => _read.Add(table.Id);
 
     /// <summary>Counts as a write, because the locks of rows are at their leaseholder, also in a global table.</summary>
-    public void AddLock(TableInfo table) => _written.Add(table.Id);
+    public void AddLock(TableDescriptor table) => _written.Add(table.Id);
 
-    public void AddInsert(TableInfo table)
+    public void AddInsert(TableDescriptor table)
     {
         _written.Add(table.Id);
         _read.AddRange(table.Spec.ForeignKeys.Select(static key => key.Link!.Parent));
     }
 
     /// <summary>Adds a change of the columns at some positions.</summary>
-    public void AddUpdate(TableInfo table, IEnumerable<int> columns) => AddChange(new(table, [.. columns]));
+    public void AddUpdate(TableDescriptor table, IEnumerable<int> columns) => AddChange(new(table, [.. columns]));
 
-    public void AddDelete(TableInfo table) => AddChange(new(table, Columns: null));
+    public void AddDelete(TableDescriptor table) => AddChange(new(table, Columns: null));
 
     public UsedTables Build() => UsedTables.Of(_read, _written);
 
@@ -69,5 +69,5 @@ internal sealed class UsedTablesBuilder(SystemView view)
     }
 
     // A deletion has no columns.
-    private readonly record struct Change(TableInfo Table, int[]? Columns);
+    private readonly record struct Change(TableDescriptor Table, int[]? Columns);
 }

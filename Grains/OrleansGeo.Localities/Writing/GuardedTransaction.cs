@@ -20,7 +20,7 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
         State.Reads.Rows.OrderBy(static row => row.Key).Select(static row => KeyCheck.AsFound(row.Key, row.Value.Version));
 
     /// <summary>Lets the commit require that a stored key is as it was found. If it was not read, it must be absent.</summary>
-    public void Guard(Key place, TableInfo table, ImmutableArray<Datum> row, FoundValue? found) => State.Reads.AddRow(
+    public void Guard(Key place, TableDescriptor table, ImmutableArray<Datum> row, FoundValue? found) => State.Reads.AddRow(
         place, new(table.Spec.Name, row, found?.Version ?? HlcTimestamp.Zero) { IsGuard = true }, found?.Value);
 
     /// <summary>Does the same for the index entries that a step needs, and applies its entries.</summary>

@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 internal sealed class PlannedRequest
 {
     private readonly TransactionRequest _request;
-    private readonly IReadOnlyDictionary<string, TableInfo> _tables;
+    private readonly IReadOnlyDictionary<string, TableDescriptor> _tables;
     private readonly RowLocations[] _reads;
     private readonly StepWrite[] _writes;
     private readonly Dictionary<Key, StepWrite> _writesByRow;
@@ -19,7 +19,7 @@ internal sealed class PlannedRequest
     /// <param name="conditions">Its conditions.</param>
     /// <param name="writes">Its writes; no row twice.</param>
     public PlannedRequest(
-        TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables, RowLocations[] reads,
+        TransactionRequest request, IReadOnlyDictionary<string, TableDescriptor> tables, RowLocations[] reads,
         (RowLocations Row, KeyCheck Check)[] conditions, StepWrite[] writes)
     {
         (_request, _tables, _reads, Conditions, _writes) = (request, tables, reads, conditions, writes);
@@ -37,7 +37,7 @@ internal sealed class PlannedRequest
     /// </param>
     /// <param name="result">The request.</param>
     public static GeoError? TryMap(
-        TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables, ReadOnlySpan<byte> requestId, string? region,
+        TransactionRequest request, IReadOnlyDictionary<string, TableDescriptor> tables, ReadOnlySpan<byte> requestId, string? region,
         out PlannedRequest result)
     {
         result = null!;
@@ -84,7 +84,7 @@ internal sealed class PlannedRequest
     }
 
     /// <summary>Returns true when a transaction has to be executed as such a request.</summary>
-    public static bool IsFor(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables) =>
+    public static bool IsFor(TransactionRequest request, IReadOnlyDictionary<string, TableDescriptor> tables) =>
         tables.Values.Any(static table => IsByRow(table) || table.Spec.Expiry is not null) || request.Writes.Any(
             write => tables.TryGetValue(write.Table, out var table) && RowLayout.Of(table).DependsOnStoredRow(write.Write));
 
@@ -93,11 +93,11 @@ internal sealed class PlannedRequest
     {
         var table = write.Row.Table;
         var request = new TransactionRequest(TransactionIsolation.Serializable, [], [], [new(table.Spec.Name, given)]);
-        var tables = ImmutableDictionary<string, TableInfo>.Empty.Add(table.Spec.Name, table);
+        var tables = ImmutableDictionary<string, TableDescriptor>.Empty.Add(table.Spec.Name, table);
         return new(request, tables, [], [], [write]) { IsOneWrite = true };
     }
 
-    private static bool IsByRow(TableInfo table) => table.Spec.Locality is TableLocality.RegionalByRow;
+    private static bool IsByRow(TableDescriptor table) => table.Spec.Locality is TableLocality.RegionalByRow;
 
     /// <summary>All rows of the request, each once, in a fixed order.</summary>
     public RowLocations[] Rows { get; }
@@ -112,7 +112,7 @@ internal sealed class PlannedRequest
     public bool IsOneWrite { get; init; }
 
     /// <summary>The tables of the request.</summary>
-    public IEnumerable<TableInfo> Tables => _tables.Values;
+    public IEnumerable<TableDescriptor> Tables => _tables.Values;
 
     /// <summary>It has so many rows, or such costly checks, that it is planned beside the gateway's thread.</summary>
     public bool IsLarge => Rows.Length > 32 || (Rows.Length > 1 && Array.Exists(_writes, static write => write.IsCostly));

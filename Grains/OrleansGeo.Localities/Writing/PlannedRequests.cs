@@ -18,10 +18,10 @@ internal readonly record struct RowAfterWrite(FoundValue Row, HlcTimestamp Befor
 internal readonly record struct PlannedAnswer(TransactionResult? Result, IReadOnlyList<RowAfterWrite>? Written, GeoError? Error)
 {
     /// <summary>The table in which the request was executed, if that was replaced since; else null.</summary>
-    public TableInfo? Replaced { get; init; }
+    public TableDescriptor? Replaced { get; init; }
 
     /// <summary>Converts the answer to a request with a single write.</summary>
-    public GeoResult<WriteResult> ToResult(RequestState scope, TableInfo table, ImmutableArray<Datum> key)
+    public GeoResult<WriteResult> ToResult(RequestState scope, TableDescriptor table, ImmutableArray<Datum> key)
     {
         if (Error is { } error)
         {

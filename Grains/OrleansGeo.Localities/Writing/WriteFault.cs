@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 internal sealed record WriteFault(GeoError Error, RangeOutcome.Refused? Refusal = null)
 {
     /// <summary>Returns the fault of a write that the rows of its table do not allow.</summary>
-    public static WriteFault Of(TableInfo table, RangeOutcome.Refused refusal) =>
+    public static WriteFault Of(TableDescriptor table, RangeOutcome.Refused refusal) =>
         new(TransactionRefusals.Write(refusal.Position, RowWrites.Refusal(table, refusal)), refusal);
 
     /// <summary>Returns the refused write among those that were to be applied; null if no single write is the cause.</summary>

@@ -5,7 +5,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Table">Its table.</param>
 /// <param name="Row">The key of the row that needs it.</param>
 /// <param name="MayBeAssumed">It must be absent, and it is written. So the commit can find out instead of a read.</param>
-internal readonly record struct NeededEntry(Key Key, TableInfo Table, ImmutableArray<Datum> Row, bool MayBeAssumed)
+internal readonly record struct NeededEntry(Key Key, TableDescriptor Table, ImmutableArray<Datum> Row, bool MayBeAssumed)
 {
     /// <summary>True if it is the place of a new unique value in another region, and so must stay absent.</summary>
     public bool IsElsewhere { get; init; }
@@ -100,7 +100,7 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
     /// <summary>Deletes rows as they were read, in place of <see cref="ApplyRows"/>. No such deletion is refused.</summary>
     /// <param name="rows">The stored rows. The transaction must not have written them.</param>
     /// <param name="isHidden">They are expired rows in the way of a write, so users are not told about them.</param>
-    public void RemoveRows(IEnumerable<(TableInfo Table, FoundValue Stored)> rows, bool isHidden)
+    public void RemoveRows(IEnumerable<(TableDescriptor Table, FoundValue Stored)> rows, bool isHidden)
     {
         _entries = new();
         foreach (var (position, (table, stored)) in rows.Index())

@@ -80,7 +80,7 @@ internal static class OldRecords
     }
 
     /// <summary>Reads a table after its format.</summary>
-    public static TableInfo ReadTable(ref CodecReader reader, byte format)
+    public static TableDescriptor ReadTable(ref CodecReader reader, byte format)
     {
         var id = reader.ReadInt64();
         var (database, name) = (reader.ReadString(), reader.ReadString());
@@ -95,7 +95,7 @@ internal static class OldRecords
         var primaryKey = reader.ReadStrings();
         var locality = StoreCodec.ReadTableLocality(ref reader);
         var spec = new TableSpec(name, [.. columns], primaryKey, locality, reader.ReadOptionalEnum<SurvivalGoal>("survival goal"));
-        var info = new TableInfo(
+        var info = new TableDescriptor(
             id, database, spec, [.. columnIds], reader.ReadInt32(), reader.ReadString(), reader.ReadEnum<SurvivalGoal>("survival goal"));
         if (format >= WithLocalities)
         {
@@ -121,13 +121,14 @@ internal static class OldRecords
             };
         }
 
-        info = format >= WithHistory ? StoreCodec.ReadIndexHistory(ref reader, info) : info;
+        info = format < WithHistory ? info
+            : info with { MinSchemaVersion = reader.ReadInt32(), IndexStates = StoreCodec.ReadReadableFrom(ref reader, info.IndexStates) };
         info = format >= WithEarlier ? info with { Earlier = reader.ReadList(ReadEarlier) } : info;
         info = format >= WithAddedDefaults ? info with { AddedDefaults = [.. RowCodec.Decode(reader.ReadBytes())] } : info;
         return format >= WithTags ? OldTableFields.Read(ref reader, info) : info;
     }
 
-    private static EarlierTable ReadEarlier(ref CodecReader reader) =>
+    private static EarlierDescriptor ReadEarlier(ref CodecReader reader) =>
         new(SystemRecords.DecodeTable(reader.ReadBytes(), HlcTimestamp.Zero).Info, reader.ReadTimestamp());
 
     private static ColumnSpec ReadColumn(ref CodecReader reader) => new(

@@ -6,7 +6,7 @@ namespace OrleansGeo.Protocol;
 internal static class OldTableFields
 {
     /// <summary>Reads the fields, and returns the table with them.</summary>
-    public static TableInfo Read(ref CodecReader reader, TableInfo table)
+    public static TableDescriptor Read(ref CodecReader reader, TableDescriptor table)
     {
         for (var left = reader.ReadCount(); left > 0; left--)
         {
@@ -16,12 +16,12 @@ internal static class OldTableFields
         return table;
     }
 
-    private static TableInfo ReadField(ref CodecReader reader, TableInfo table) => reader.ReadByte() switch
+    private static TableDescriptor ReadField(ref CodecReader reader, TableDescriptor table) => reader.ReadByte() switch
     {
         1 => table with { HighestDroppedColumnId = reader.ReadInt32() },
         2 => table with { ColumnHistories = reader.ReadList(StoreCodec.ReadColumnHistory) },
         3 => table with { FormerNames = reader.ReadStrings() },
-        4 => table with { FormerLayouts = reader.ReadList(StoreCodec.ReadFormerLayout) },
+        4 => table with { FormerLayouts = reader.ReadList(ProtocolCodec.ReadFormerLayout) },
         5 => table with { GatherRegion = reader.ReadString() },
         21 => ReadExpiry(ref reader, table),
         22 => table with { Spec = table.Spec with { KeepVersions = new(reader.ReadInt64()) } },
@@ -29,15 +29,15 @@ internal static class OldTableFields
         31 => table with { Spec = table.Spec with { Checks = reader.ReadList(StoreCodec.ReadCheckSpec) } },
         32 => table with { Spec = table.Spec with { PrimaryKeyName = reader.ReadString() } },
         33 => ReadRoles(ref reader, table),
-        34 => table with { PendingChecks = reader.ReadList(StoreCodec.ReadPendingCheck) },
-        35 => table with { PendingType = StoreCodec.ReadPendingType(ref reader) },
+        34 => table with { PendingChecks = reader.ReadList(ProtocolCodec.ReadPendingCheck) },
+        35 => table with { PendingType = ProtocolCodec.ReadPendingType(ref reader) },
         36 => ReadRestarts(ref reader, table),
         40 => table with { Spec = table.Spec with { ForeignKeys = reader.ReadList(ReadForeignKey) } },
-        41 => table with { Referrers = reader.ReadList(StoreCodec.ReadReferrer) },
+        41 => table with { Referrers = reader.ReadList(ProtocolCodec.ReadReferrer) },
         var number => throw new CodecException($"this build does not know field {number} of a table record"),
     };
 
-    private static TableInfo ReadExpiry(ref CodecReader reader, TableInfo table)
+    private static TableDescriptor ReadExpiry(ref CodecReader reader, TableDescriptor table)
     {
         var (id, after) = (reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64()));
         var position = table.ColumnIds.IndexOf(id);
@@ -50,7 +50,7 @@ internal static class OldTableFields
         return table with { Spec = table.Spec with { Expiry = new(column, after) }, StoredExpiryColumnId = id };
     }
 
-    private static TableInfo ReadColumns(ref CodecReader reader, TableInfo table)
+    private static TableDescriptor ReadColumns(ref CodecReader reader, TableDescriptor table)
     {
         var columns = table.Spec.Columns.ToArray();
         for (var i = 0; i < columns.Length; i++)
@@ -67,7 +67,7 @@ internal static class OldTableFields
         return table with { Spec = table.Spec with { Columns = [.. columns] } };
     }
 
-    private static TableInfo ReadRestarts(ref CodecReader reader, TableInfo table)
+    private static TableDescriptor ReadRestarts(ref CodecReader reader, TableDescriptor table)
     {
         var columns = table.Spec.Columns.ToArray();
         for (var i = 0; i < columns.Length; i++)
@@ -86,7 +86,7 @@ internal static class OldTableFields
         IsTentative = reader.ReadBool(),
     };
 
-    private static TableInfo ReadRoles(ref CodecReader reader, TableInfo table)
+    private static TableDescriptor ReadRoles(ref CodecReader reader, TableDescriptor table)
     {
         var indexes = table.Spec.Indexes.ToArray();
         for (var i = 0; i < indexes.Length; i++)

@@ -34,7 +34,7 @@ internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNo
     internal static RangeNeeds? NeedsOf(SystemView view, RangeDescriptor range) =>
         view.TableOf(range.PartitionId) is { Info: var table } && view.DatabaseOrDropped(table.Database) is { } database
         && !IsOutdated(table, range) && (!view.Dropped.ContainsKey(table.Id) || DroppedTables.HasHome(view, table))
-            ? RangeNeeds.Of(
+            ? TableNeeds.Of(
                 database.Spec, view.Dropped.ContainsKey(table.Id) ? DroppedTables.FitTo(database.Spec, table) : table, range.PartitionId)
             : null;
 
@@ -52,7 +52,7 @@ internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNo
         });
 
     // The partition may have got another region since, and rows that must not follow it back to the earlier one.
-    private static bool IsOutdated(TableInfo table, RangeDescriptor range) => table.Spec.Locality is TableLocality.RegionalByRow
+    private static bool IsOutdated(TableDescriptor table, RangeDescriptor range) => table.Spec.Locality is TableLocality.RegionalByRow
         && range.MinSchemaVersion > table.SchemaVersion && range.MinSchemaVersion != RangeDescriptor.DroppedSchema;
 
     // Such a move adds a non-voter in a region that has a replica, and exchanges the two in a joint configuration. The voters before and

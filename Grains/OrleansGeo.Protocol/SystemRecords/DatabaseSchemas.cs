@@ -61,7 +61,7 @@ internal static class DatabaseSchemas
             : changes.Add(next);
 
     /// <summary>Returns the tables and sequences in a schema.</summary>
-    public static IEnumerable<TableInfo> TablesIn(SystemView view, string database, string schema) =>
+    public static IEnumerable<TableDescriptor> TablesIn(SystemView view, string database, string schema) =>
         ObjectGraph.Of(view, database).DependentsOf(ObjectId.OfSchema(schema)).Select(static one => one.Record);
 
     private static DatabaseRecord After(DatabaseRecord database, SchemaChange change)

@@ -25,7 +25,7 @@ internal sealed record DraftCommit(HlcTimestamp RowsAt)
     /// <param name="view">A catalog in which the drafts that were announced then have ended.</param>
     /// <param name="then">The record.</param>
     /// <param name="at">The timestamp.</param>
-    public static TableInfo DefinitionAt(SystemView view, TableInfo then, HlcTimestamp at) =>
+    public static TableDescriptor DefinitionAt(SystemView view, TableDescriptor then, HlcTimestamp at) =>
         then.Hold is { Next: { } next } hold && view.DraftCommits.GetValueOrDefault(hold.Draft)?.RowsAt <= at ? next
         : HeldTables.WithoutHold(then);
 

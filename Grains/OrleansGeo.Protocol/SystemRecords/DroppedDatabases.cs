@@ -21,7 +21,7 @@ internal static class DroppedDatabases
         .OrderByDescending(static database => database.Version);
 
     /// <summary>True for a dropped table that was in use until its database was dropped. It is kept as long as the database.</summary>
-    public static bool WasInUse(TableInfo table) =>
+    public static bool WasInUse(TableDescriptor table) =>
         DroppedTables.IsKeptName(table.Database) && DroppedTables.IsKeptName(table.Spec.Name) && table.DroppedAt is null;
 
     /// <summary>Returns the tables that come back with a dropped database.</summary>

@@ -4,8 +4,8 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The rules for the records of dropped tables. A table that is kept for an undo has its name, '@' and its id as its name, and the version
-/// of its record is the time of the drop, unless it has <see cref="TableInfo.DroppedAt"/>. A record with a plain name is being removed, and
-/// never comes back. Pure.
+/// of its record is the time of the drop, unless it has <see cref="TableDescriptor.DroppedAt"/>. A record with a plain name is being
+/// removed, and never comes back. Pure.
 /// </summary>
 internal static class DroppedTables
 {
@@ -27,7 +27,7 @@ internal static class DroppedTables
     /// <summary>
     /// Returns the record with which a dropped table is kept. Its ranges must reject older versions, so that its rows no longer change.
     /// </summary>
-    public static TableInfo Kept(TableInfo table) => table with
+    public static TableDescriptor Kept(TableDescriptor table) => table with
     {
         Spec = table.Spec with { Name = KeptName(table.Spec.Name, table.Id) },
         SchemaVersion = table.SchemaVersion + 1,
@@ -36,10 +36,10 @@ internal static class DroppedTables
     };
 
     /// <summary>Does the same for a table whose ranges are not closed yet. Until then, nodes may use it by a former name too.</summary>
-    public static TableInfo KeptWithFormerNames(TableInfo table) => Kept(table) with { FormerNames = table.FormerNames };
+    public static TableDescriptor KeptWithFormerNames(TableDescriptor table) => Kept(table) with { FormerNames = table.FormerNames };
 
     /// <summary>Returns the writes that replace the record of a table, if it is unchanged, by that of a dropped one.</summary>
-    public static KeyWrite[] Drop(TableRecord table, TableInfo dropped) =>
+    public static KeyWrite[] Drop(TableRecord table, TableDescriptor dropped) =>
     [
         new(WriteKind.Delete, SystemKeys.Table(table.Info.Database, table.Info.Spec.Name), default, Precondition.VersionIs(table.Version)),
         new(WriteKind.Put, SystemKeys.Dropped(dropped.Id), SystemRecords.Encode(dropped), Precondition.Absent),
@@ -49,10 +49,12 @@ internal static class DroppedTables
     public static IEnumerable<KeyWrite> Discard(IEnumerable<TableRecord> tables) => tables.SelectMany(static one => Drop(one, one.Info));
 
     /// <summary>Returns a table without the properties that only a dropped one has.</summary>
-    public static TableInfo WithoutDrop(TableInfo table) => table with { DroppedAt = null, RemovedForeignKeys = [], FormerNames = [] };
+    public static TableDescriptor WithoutDrop(TableDescriptor table) =>
+        table with { DroppedAt = null, RemovedForeignKeys = [], FormerNames = [] };
 
     /// <summary>Returns the record of a dropped table whose ranges are to be removed.</summary>
-    public static TableInfo Purged(TableInfo table) => table with { Spec = table.Spec with { Name = PlainName(table.Spec.Name) } };
+    public static TableDescriptor Purged(TableDescriptor table) =>
+        table with { Spec = table.Spec with { Name = PlainName(table.Spec.Name) } };
 
     /// <summary>Returns the id in the name of a kept table; null for other names.</summary>
     public static long? IdIn(string name) =>
@@ -74,7 +76,7 @@ internal static class DroppedTables
         DroppedAt(table).AddMillis(VersionRetention.AtLeastDefault(table.Info, defaultMs));
 
     /// <summary>True when a dropped table is kept until its time is over.</summary>
-    public static bool MayBeKept(SystemView view, TableInfo table) =>
+    public static bool MayBeKept(SystemView view, TableDescriptor table) =>
         IsKeptName(table.Spec.Name) && !TemporaryNames.IsTable(table.Spec.Name) && HasHome(view, table)
         && TableSuccession.HasLine(view, table);
 
@@ -82,7 +84,7 @@ internal static class DroppedTables
     /// True when a dropped table still has a place for its rows. It has none if its database was removed, even if a newer one has the name.
     /// Neither has it if a region was dropped to which its rows are bound, because they would have to move to another region.
     /// </summary>
-    public static bool HasHome(SystemView view, TableInfo table) =>
+    public static bool HasHome(SystemView view, TableDescriptor table) =>
         view.DatabaseOrDropped(table.Database) is { } database && database.Id < table.Id
         && (table.Becomes ?? table.Spec.Locality) switch
         {
@@ -95,7 +97,7 @@ internal static class DroppedTables
     /// Returns a dropped table without the settings that its database no longer allows. Dropped tables never prevent a change of their
     /// database, and no such change rewrites their records.
     /// </summary>
-    public static TableInfo FitTo(DatabaseSpec database, TableInfo table) => table with
+    public static TableDescriptor FitTo(DatabaseSpec database, TableDescriptor table) => table with
     {
         Spec = table.Spec with
         {
@@ -109,13 +111,13 @@ internal static class DroppedTables
     // A name of a user that has the separator is stored in quotes.
     private static int SeparatorIn(string name) => QuotedNames.IndexOf(name, Separator);
 
-    private static bool CanSurviveRegion(DatabaseSpec database, TableInfo table) =>
+    private static bool CanSurviveRegion(DatabaseSpec database, TableDescriptor table) =>
         (database.Regions.Length >= RegionsForRegionGoal || database.WitnessRegion is not null)
         && (table.Spec.Locality is TableLocality.Global || (database.Placement == PlacementPolicy.Default && database.SuperRegions.All(
             group => group.Regions.Length >= Math.Min(RegionsForRegionGoal, database.Regions.Length)
                 || !group.Regions.Any(region => IsHome(database, table, region)))));
 
-    private static bool IsHome(DatabaseSpec database, TableInfo table, string region) =>
+    private static bool IsHome(DatabaseSpec database, TableDescriptor table, string region) =>
         table.Spec.Locality is TableLocality.RegionalByRow
         || region == ((table.Spec.Locality as TableLocality.Regional)?.Region ?? database.PrimaryRegion);
 }

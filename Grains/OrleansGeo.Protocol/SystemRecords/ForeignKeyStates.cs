@@ -4,10 +4,11 @@ namespace OrleansGeo.Protocol;
 internal static class ForeignKeyStates
 {
     /// <summary>Returns a table in which some foreign keys are replaced.</summary>
-    public static TableInfo Change(TableInfo table, Func<ForeignKeySpec, bool> isChosen, Func<ForeignKeySpec, ForeignKeySpec> change) =>
+    public static TableDescriptor Change(
+        TableDescriptor table, Func<ForeignKeySpec, bool> isChosen, Func<ForeignKeySpec, ForeignKeySpec> change) =>
         With(table, table.Spec.ForeignKeys.Select(key => isChosen(key) ? change(key) : key));
 
-    public static TableInfo With(TableInfo table, IEnumerable<ForeignKeySpec> keys) =>
+    public static TableDescriptor With(TableDescriptor table, IEnumerable<ForeignKeySpec> keys) =>
         table with { Spec = table.Spec with { ForeignKeys = [.. keys] } };
 
     /// <summary>Returns a key that no operation tests.</summary>
@@ -18,7 +19,7 @@ internal static class ForeignKeyStates
     /// Returns the next version of a table after writes were lost: some of its foreign keys are not valid, and their running tests end.
     /// Returns null if that changes nothing.
     /// </summary>
-    public static TableInfo? AfterLoss(TableInfo table, Func<ForeignKeySpec, bool> isAffected)
+    public static TableDescriptor? AfterLoss(TableDescriptor table, Func<ForeignKeySpec, bool> isAffected)
     {
         return !table.Spec.ForeignKeys.Any(IsChosen) ? null
             : Change(table, IsChosen, static key => Settled(key, isValid: false)) with { SchemaVersion = table.SchemaVersion + 1 };

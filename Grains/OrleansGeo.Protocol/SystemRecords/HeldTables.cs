@@ -7,11 +7,11 @@ namespace OrleansGeo.Protocol;
 internal static class HeldTables
 {
     /// <summary>Returns the record with which a new table gets its ranges before its draft is published.</summary>
-    public static TableInfo Hidden(TableInfo table) =>
+    public static TableDescriptor Hidden(TableDescriptor table) =>
         table with { Spec = table.Spec with { Name = UnfinishedTables.Name("draft", 0) }, Lineage = null, FormerNames = [] };
 
     /// <summary>True for the record of a held table that does not exist for other requests.</summary>
-    public static bool IsHidden(TableInfo table) => UnfinishedTables.IsName(table.Spec.Name);
+    public static bool IsHidden(TableDescriptor table) => UnfinishedTables.IsName(table.Spec.Name);
 
     /// <summary>Returns the tables that a draft holds, in the order of their ids.</summary>
     public static TableRecord[] Of(SystemView view, string draft) =>
@@ -21,11 +21,11 @@ internal static class HeldTables
     ];
 
     /// <summary>Returns the key under which a view has a table.</summary>
-    public static Key KeyOf(SystemView view, TableInfo table) =>
+    public static Key KeyOf(SystemView view, TableDescriptor table) =>
         view.Dropped.ContainsKey(table.Id) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name);
 
     /// <summary>Returns a table without its hold, and without the indexes that its draft has prepared.</summary>
-    public static TableInfo WithoutHold(TableInfo table) => table.Hold is not { } hold ? table : table with
+    public static TableDescriptor WithoutHold(TableDescriptor table) => table.Hold is not { } hold ? table : table with
     {
         Hold = null,
         Spec = table.Spec with { Indexes = [.. table.Spec.Indexes.Where((_, i) => !hold.Indexes.Contains(table.IndexStates[i].Id))] },

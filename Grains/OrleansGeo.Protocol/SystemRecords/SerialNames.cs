@@ -15,7 +15,7 @@ internal static class SerialNames
         column with { SequenceName = name == UsualOf(table, column) ? null : name };
 
     /// <summary>Returns a changed table whose sequences have the names that they had before.</summary>
-    public static TableInfo Kept(TableInfo before, TableInfo after)
+    public static TableDescriptor Kept(TableDescriptor before, TableDescriptor after)
     {
         return SequenceObjects.Is(after.Spec) || !before.Spec.Columns.Any(static one => one.Sequence is not null) ? after
             : after with { Spec = after.Spec with { Columns = [.. after.Spec.Columns.Zip(after.ColumnIds, Named)] } };

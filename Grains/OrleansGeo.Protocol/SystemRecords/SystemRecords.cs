@@ -1,5 +1,3 @@
-using OrleansGeo.Wire;
-
 namespace OrleansGeo.Protocol;
 
 /// <summary>The cluster: its id, and the secret with which every node signs tokens.</summary>
@@ -18,8 +16,8 @@ internal readonly record struct JoinRecord(NodeId Node, ImmutableArray<byte> Tok
 internal static class SystemRecords
 {
     // The first byte of a record in the form of DescriptorCodec. The version of its fields follows.
-    private const byte DatabaseDescriptor = OldRecords.NewestOfDatabase + 1;
-    private const byte TableDescriptor = OldRecords.NewestOfTable + 1;
+    private const byte DatabaseFormat = OldRecords.NewestOfDatabase + 1;
+    private const byte TableFormat = OldRecords.NewestOfTable + 1;
 
     private static readonly RecordFormat<NodeRecord> s_node = new("a node record", ProtocolCodec.Write, ProtocolCodec.ReadNodeRecord);
 
@@ -89,7 +87,7 @@ internal static class SystemRecords
     /// <summary>Encodes a database.</summary>
     public static byte[] Encode(long id, DatabaseSpec spec)
     {
-        var writer = BeginDescriptor(DatabaseDescriptor, DescriptorCodec.VersionOf(spec));
+        var writer = BeginDescriptor(DatabaseFormat, DescriptorCodec.VersionOf(spec));
         writer.WriteInt64(id);
         DescriptorCodec.Write(writer, spec);
         return writer.ToArray();
@@ -100,18 +98,18 @@ internal static class SystemRecords
     {
         const string What = "a database record";
         var reader = new CodecReader(bytes);
-        var format = ReadFormat(ref reader, What, DatabaseDescriptor);
+        var format = ReadFormat(ref reader, What, DatabaseFormat);
         var id = reader.ReadInt64();
-        var spec = format == DatabaseDescriptor ? DescriptorCodec.ReadDatabaseSpec(ref reader)
+        var spec = format == DatabaseFormat ? DescriptorCodec.ReadDatabaseSpec(ref reader)
             : OldRecords.ReadDatabase(ref reader, format);
         reader.ExpectEnd(What);
         return new(id, spec, version);
     }
 
     /// <summary>Encodes a table.</summary>
-    public static byte[] Encode(TableInfo table)
+    public static byte[] Encode(TableDescriptor table)
     {
-        var writer = BeginDescriptor(TableDescriptor, DescriptorCodec.VersionOf(table));
+        var writer = BeginDescriptor(TableFormat, DescriptorCodec.VersionOf(table));
         DescriptorCodec.Write(writer, table);
         return writer.ToArray();
     }
@@ -121,8 +119,8 @@ internal static class SystemRecords
     {
         const string What = "a table record";
         var reader = new CodecReader(bytes);
-        var format = ReadFormat(ref reader, What, TableDescriptor);
-        var table = format == TableDescriptor ? DescriptorCodec.ReadTableInfo(ref reader) : OldRecords.ReadTable(ref reader, format);
+        var format = ReadFormat(ref reader, What, TableFormat);
+        var table = format == TableFormat ? DescriptorCodec.ReadTableDescriptor(ref reader) : OldRecords.ReadTable(ref reader, format);
         reader.ExpectEnd(What);
         return new(table, version);
     }

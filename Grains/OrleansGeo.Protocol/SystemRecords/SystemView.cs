@@ -26,7 +26,7 @@ internal sealed record NodeLifecycleRecord(NodeLifecycleAction Action, Incarnati
 internal sealed record DatabaseRecord(long Id, DatabaseSpec Spec, HlcTimestamp Version);
 
 /// <summary>A table with the version of its record, for conditional changes.</summary>
-internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
+internal sealed record TableRecord(TableDescriptor Info, HlcTimestamp Version)
 {
     /// <summary>From this timestamp on, the table and its columns are known to have their present names. It is not stored.</summary>
     public HlcTimestamp NamedSince { get; init; } = Version;
@@ -41,11 +41,11 @@ internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
         PlacedSince = HasPlacesOf(before.Info) ? before.PlacedSince : PlacedSince,
     };
 
-    private bool HasNamesOf(TableInfo other) => other.ColumnIds.SequenceEqual(Info.ColumnIds)
+    private bool HasNamesOf(TableDescriptor other) => other.ColumnIds.SequenceEqual(Info.ColumnIds)
         && (Info.Spec.View is null || other.SchemaVersion == Info.SchemaVersion)
         && other.Spec.Columns.Zip(Info.Spec.Columns).All(static pair => pair.First.Name == pair.Second.Name);
 
-    private bool HasPlacesOf(TableInfo other) => other.Partitions.SequenceEqual(Info.Partitions)
+    private bool HasPlacesOf(TableDescriptor other) => other.Partitions.SequenceEqual(Info.Partitions)
         && other.Spec.Locality == Info.Spec.Locality && other.Becomes == Info.Becomes;
 }
 

@@ -13,6 +13,6 @@ internal static class TemporaryTables
         view.Tables.Values.Where(static table => TemporaryNames.IsTable(table.Info.Spec.Name));
 
     /// <summary>Returns those in the schema of one connection.</summary>
-    public static IEnumerable<TableInfo> In(SystemView view, string database, string schema) =>
+    public static IEnumerable<TableDescriptor> In(SystemView view, string database, string schema) =>
         view.Dependencies.Find(database, ObjectId.OfSchema(schema), isDependent: false).Select(name => view.Tables[(database, name)].Info);
 }

@@ -13,7 +13,7 @@ internal static class VersionRetention
     private static readonly ConditionalWeakTable<object, StrongBox<long>> s_longestMs = [];
 
     /// <summary>Returns how long a table keeps its versions. A table that is being restored or copied has no setting yet.</summary>
-    public static long OfTable(TableInfo? table, long defaultMs) =>
+    public static long OfTable(TableDescriptor? table, long defaultMs) =>
         table is { Spec.KeepVersions: { } own, Spec.Name: var name } && (!UnfinishedTables.IsName(name) || AdvisoryTable.IsName(name))
             ? (long)own.TotalMilliseconds
             : defaultMs;
@@ -21,7 +21,7 @@ internal static class VersionRetention
     /// <summary>
     /// Returns how long a table is kept after its drop, and its versions for an operation. A short setting does not shorten these times.
     /// </summary>
-    public static long AtLeastDefault(TableInfo? table, long defaultMs) => Math.Max(OfTable(table, defaultMs), defaultMs);
+    public static long AtLeastDefault(TableDescriptor? table, long defaultMs) => Math.Max(OfTable(table, defaultMs), defaultMs);
 
     /// <summary>Returns how long the catalog keeps its versions. Backups and copies read it at the timestamp of their rows.</summary>
     public static long OfCatalog(SystemView view, long defaultMs) => Math.Max(defaultMs, s_longestMs.GetValue(
@@ -33,7 +33,7 @@ internal static class VersionRetention
     /// <param name="table">The table; null if the view does not have it.</param>
     /// <param name="now">The current time, or the earlier one up to which the view is known to be complete.</param>
     /// <param name="defaultMs">The setting of the nodes.</param>
-    public static HlcTimestamp NeededFrom(SystemView view, TableInfo? table, HlcTimestamp now, long defaultMs)
+    public static HlcTimestamp NeededFrom(SystemView view, TableDescriptor? table, HlcTimestamp now, long defaultMs)
     {
         var from = now.AddMillis(-OfTable(table, defaultMs));
         if (table?.Spec.KeepVersions is null || PlantedBug.Is(BugIgnoresOperations))
@@ -53,7 +53,7 @@ internal static class VersionRetention
     }
 
     // A backup or copy has its moment, at which a table may have had another name. The checks choose a timestamp after their beginning.
-    private static HlcTimestamp? ReadsFrom(OperationRecord operation, TableInfo table) => operation.Job?.AsOf
+    private static HlcTimestamp? ReadsFrom(OperationRecord operation, TableDescriptor table) => operation.Job?.AsOf
         ?? (operation.Table == table.Spec.Name && (operation.Index?.Work is IndexWork.Verify || ValidationKinds.Contains(operation.Job))
             ? operation.Begun : null);
 }

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>A database and its tables at one moment.</summary>
-internal sealed record SchemaAtMoment(HlcTimestamp At, DatabaseRecord Database, ImmutableArray<TableInfo> Tables);
+internal sealed record SchemaAtMoment(HlcTimestamp At, DatabaseRecord Database, ImmutableArray<TableDescriptor> Tables);
 
 /// <summary>Finds what a backup or restore begins with: the schema at a moment, and the backups in a location.</summary>
 internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, TaskSender tasks)
@@ -135,7 +135,7 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
     }
 
     /// <summary>True if a list has the name or a former name of a table. An empty list means all tables.</summary>
-    public static bool IsAmong(TableInfo table, ImmutableArray<string> names) =>
+    public static bool IsAmong(TableDescriptor table, ImmutableArray<string> names) =>
         names.IsEmpty || table.FormerNames.Append(table.Spec.Name).Any(names.Contains);
 
     public static GeoError NoBackup(BackupRef backup) =>

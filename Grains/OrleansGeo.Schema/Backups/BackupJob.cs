@@ -169,7 +169,7 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         }
 
         HashSet<long> objects = [.. state.Objects ?? []];
-        TableInfo[] saved = [.. schema!.Tables.Where(table => own.Contains(table.Id) || objects.Contains(table.Id))];
+        TableDescriptor[] saved = [.. schema!.Tables.Where(table => own.Contains(table.Id) || objects.Contains(table.Id))];
         if (state.Sequences is null && Array.Exists(saved, SavedSequences.HasAny))
         {
             var (values, unread) = await new SavedSequences(core).ReadAsync(scope, saved, state.Header.At);

@@ -107,7 +107,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
     }
 
     // The rows are where the current records place them, also if the moment is earlier.
-    private IEnumerable<ExportedPart> PartsOf(TableInfo table, DatabaseSpec database, BackupSpec spec, BackupHeader header)
+    private IEnumerable<ExportedPart> PartsOf(TableDescriptor table, DatabaseSpec database, BackupSpec spec, BackupHeader header)
     {
         foreach (var partition in table.Partitions)
         {

@@ -19,7 +19,7 @@ internal sealed class SavedSequences(GatewayServices core)
     /// <summary>Test builds only: the sequences of a restored table begin again.</summary>
     public const string BugBeginsAgain = "sequences.restore-begins-again";
 
-    public static bool HasAny(TableInfo table) => table.Spec.Columns.Any(static column => column.Sequence is not null);
+    public static bool HasAny(TableDescriptor table) => table.Spec.Columns.Any(static column => column.Sequence is not null);
 
     /// <summary>
     /// Reads the counters of tables, after all their rows were read at a moment. A transaction may commit below the timestamp at which it
@@ -28,7 +28,7 @@ internal sealed class SavedSequences(GatewayServices core)
     /// <param name="scope">The state of the request.</param>
     /// <param name="tables">The tables with their ids, and with their columns at that moment.</param>
     /// <param name="at">The moment.</param>
-    public async Task<(SavedSequence[] Values, GeoError? Error)> ReadAsync(RequestState scope, TableInfo[] tables, HlcTimestamp at)
+    public async Task<(SavedSequence[] Values, GeoError? Error)> ReadAsync(RequestState scope, TableDescriptor[] tables, HlcTimestamp at)
     {
         var read = await scope.InParallelAsync(
             tables.SelectMany(ColumnsOf).ToList(), (part, one) => ReadAsync(part, one.Table, one.Position, at));
@@ -36,7 +36,7 @@ internal sealed class SavedSequences(GatewayServices core)
     }
 
     /// <summary>Writes counters into tables that are being restored. A step that runs late changes none that is in use.</summary>
-    public async Task<GeoError?> WriteAsync(RequestState scope, TableInfo[] tables, SavedSequence[] values)
+    public async Task<GeoError?> WriteAsync(RequestState scope, TableDescriptor[] tables, SavedSequence[] values)
     {
         var errors = await scope.InParallelAsync(PlantedBug.Is(BugBeginsAgain) ? [] : values, (part, value) =>
         {
@@ -50,11 +50,12 @@ internal sealed class SavedSequences(GatewayServices core)
     }
 
     /// <summary>True if there is one value for each sequence of a table, and it can be used.</summary>
-    public static bool Fit(TableInfo table, SavedSequence?[] values) =>
+    public static bool Fit(TableDescriptor table, SavedSequence?[] values) =>
         values.Select(static value => value is { } one && one.Next == decimal.Truncate(one.Next) ? one.Column : 0)
             .SequenceEqual(ColumnsOf(table).Select(one => table.ColumnIds[one.Position]));
 
-    private async Task<(SavedSequence Value, GeoError? Error)> ReadAsync(RequestState scope, TableInfo table, int position, HlcTimestamp at)
+    private async Task<(SavedSequence Value, GeoError? Error)> ReadAsync(
+        RequestState scope, TableDescriptor table, int position, HlcTimestamp at)
     {
         scope.Schema.Tables = null;
         scope.AddTable(core.View.TableOf(table.Id)?.Info ?? table);
@@ -67,6 +68,6 @@ internal sealed class SavedSequences(GatewayServices core)
         return (new(table.Id, table.ColumnIds[position], next) { IsUncalled = isUncalled }, then.Error ?? now.Error);
     }
 
-    private static IEnumerable<(TableInfo Table, int Position)> ColumnsOf(TableInfo table) =>
+    private static IEnumerable<(TableDescriptor Table, int Position)> ColumnsOf(TableDescriptor table) =>
         table.Spec.Columns.Index().Where(static column => column.Item.Sequence is not null).Select(column => (table, column.Index));
 }

@@ -52,7 +52,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             : scope.Ok(Info(SystemRecords.DecodeDatabase(end.Record, end.Version)));
     }
 
-    public async Task<GeoResult<TableInfo>> CreateTableAsync(RequestState scope, string database, TableSpec spec)
+    public async Task<GeoResult<TableDescriptor>> CreateTableAsync(RequestState scope, string database, TableSpec spec)
     {
         var anchor = SystemKeys.Table(database, spec.Name);
         var body = RequestIds.Hash($"create table {database} {Describe(spec)}");
@@ -61,7 +61,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             scope, new(database, anchor, scope.Options.IdempotencyKey, body), keys, found => PlanTableAsync(scope, database, spec, found));
         if (end.Error is { } failed)
         {
-            return scope.Fail<TableInfo>(failed);
+            return scope.Fail<TableDescriptor>(failed);
         }
 
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
@@ -75,7 +75,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             (_, first) => unread ??= first.Outcome is RangeOutcome.Found ? null : first.Error ?? CatalogReader.Unexpected(first.Outcome));
         if ((error ?? unread) is { } late)
         {
-            return scope.Fail<TableInfo>(
+            return scope.Fail<TableDescriptor>(
                 CatalogCommit.Unconfirmed($"the table was created, but some of its ranges have no leaseholder yet: {late.Detail}"));
         }
 
@@ -86,7 +86,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     private bool MayHaveLeaseholder(Key prefix) =>
         core.Router.Find(core.View, prefix) is not { } range || core.Availability.LossOf(range.Configuration) == RangeLoss.None;
 
-    public async Task<GeoResult<TableInfo>> ChangeTableAsync(RequestState scope, TableRef name, TableChange change)
+    public async Task<GeoResult<TableDescriptor>> ChangeTableAsync(RequestState scope, TableRef name, TableChange change)
     {
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var added = change.AddColumns.IsDefault ? [] : change.AddColumns;
@@ -116,7 +116,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     }
 
     /// <summary>Drops a table. Unless it is purged, it is kept for a time in which it can be read and brought back.</summary>
-    public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, bool purge = false)
+    public async Task<GeoResult<TableDescriptor>> DropTableAsync(RequestState scope, TableRef name, bool purge = false)
     {
         var (anchor, owner) = (SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database));
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {RequestIds.Names(name.Database, name.Table)}");
@@ -166,7 +166,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
             ]), null);
         });
         return end.Error is { } failed
-            ? scope.Fail<TableInfo>(failed)
+            ? scope.Fail<TableDescriptor>(failed)
             : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
 
@@ -249,7 +249,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         writes.Add(Touch(SystemKeys.Database(database), found[1]));
         foreach (var partition in table.Partitions)
         {
-            var (placed, refused) = await _planner.PlaceNewAsync(scope, RangeNeeds.Of(owner, table, partition.Region), "survive");
+            var (placed, refused) = await _planner.PlaceNewAsync(scope, TableNeeds.Of(owner, table, partition.Region), "survive");
             if (placed is null)
             {
                 return (null, refused);
@@ -264,10 +264,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
     }
 
     // The partition of the home region has the id of the table. So its rows stay where they are if the table changes its locality later.
-    internal static TableInfo NewTable(long id, DatabaseSpec database, TableSpec spec)
+    internal static TableDescriptor NewTable(long id, DatabaseSpec database, TableSpec spec)
     {
         var home = (spec.Locality as TableLocality.Regional)?.Region ?? database.PrimaryRegion;
-        var table = new TableInfo(
+        var table = new TableDescriptor(
             id, database.Name, spec, [.. Enumerable.Range(1, spec.Columns.Length)], 1, home, spec.Survive ?? database.Survive);
         return spec.Locality is not TableLocality.RegionalByRow ? table : table with
         {
@@ -275,7 +275,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         };
     }
 
-    internal static RangeDescriptor NewRange(RangeId id, TableInfo table, TablePartition partition, PlacementResult.Placed placed) => new(
+    internal static RangeDescriptor NewRange(
+        RangeId id, TableDescriptor table, TablePartition partition, PlacementResult.Placed placed) => new(
         id,
         TableKeys.Span(partition.Id),
         1,

@@ -92,7 +92,7 @@ internal static class CatalogRules
     /// <param name="change">The change as the client specified it.</param>
     /// <param name="table">The table.</param>
     /// <param name="added">The new columns in their usual form.</param>
-    public static GeoError? Check(TableChange change, TableInfo table, out ImmutableArray<ColumnSpec> added)
+    public static GeoError? Check(TableChange change, TableDescriptor table, out ImmutableArray<ColumnSpec> added)
     {
         added = change.AddColumns;
         if (added.IsDefaultOrEmpty)

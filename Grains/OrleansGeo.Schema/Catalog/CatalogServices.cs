@@ -57,11 +57,11 @@ internal sealed class CatalogServices
             Changes.CreateDatabaseAsync(scope, request.Spec));
         handlers.Add<SetSessionDefault, DatabaseInfo>("set-session-default", new SessionDefaultChanges(Commit, Changes).SetAsync);
         handlers.Add("create-table", (RequestState scope, CreateTable request) =>
-            Changes.CreateTableAsync(scope, request.Database, RequestedSpecs.Of(request.Spec, scope.Options)));
+            AnswerAsync(Changes.CreateTableAsync(scope, request.Database, RequestedSpecs.Of(request.Spec, scope.Options))));
         handlers.Add("change-table", (RequestState scope, ChangeTable request) =>
-            Changes.ChangeTableAsync(scope, request.Table, RequestedSpecs.Of(request.Change, scope.Options)));
+            AnswerAsync(Changes.ChangeTableAsync(scope, request.Table, RequestedSpecs.Of(request.Change, scope.Options))));
         handlers.Add("alter-table", (RequestState scope, AlterTable request) =>
-            Alterations.AlterAsync(scope, request.Table, request.Alteration));
+            AnswerAsync(Alterations.AlterAsync(scope, request.Table, request.Alteration)));
         handlers.Add<AdvanceSequence, AdvancedSequence>("advance-sequence", new SequenceAdvance(_core, Reader).RunAsync);
         handlers.Add("set-expiry", (RequestState scope, SetExpiry request) =>
             expiry.SetAsync(scope, request.Table, request.Expiry));
@@ -82,8 +82,7 @@ internal sealed class CatalogServices
         handlers.Add("undrop-database", (RequestState scope, UndropDatabase request) =>
             databases.UndropAsync(scope, request.Database, request.Name));
         handlers.Add("purge-database", (RequestState scope, PurgeDatabase request) => databases.PurgeAsync(scope, request.Database));
-        handlers.Add("drop-table", (RequestState scope, DropTable request) =>
-            Changes.DropTableAsync(scope, request.Table));
+        handlers.Add("drop-table", (RequestState scope, DropTable request) => AnswerAsync(Changes.DropTableAsync(scope, request.Table)));
         handlers.Add("list-dropped-tables", (RequestState scope, ListDroppedTables request) => dropped.ListAsync(scope, request.Database));
         handlers.Add("undrop-table", async (RequestState scope, UndropTable request) =>
         {
@@ -92,14 +91,21 @@ internal sealed class CatalogServices
         });
         handlers.Add("undrop-table", (RequestState scope, UndropTableWithReport request) =>
             dropped.UndropAsync(scope, request.Table, request.Name));
-        handlers.Add("purge-table", (RequestState scope, PurgeTable request) => DroppedTables.IdIn(request.Table.Table) is { } id
-            ? dropped.PurgeAsync(scope, request.Table, id)
-            : Changes.DropTableAsync(scope, request.Table, purge: true));
+        handlers.Add("purge-table", (RequestState scope, PurgeTable request) => AnswerAsync(
+            DroppedTables.IdIn(request.Table.Table) is { } id
+                ? dropped.PurgeAsync(scope, request.Table, id)
+                : Changes.DropTableAsync(scope, request.Table, purge: true)));
+    }
+
+    private static async Task<GeoResult<TableInfo>> AnswerAsync(Task<GeoResult<TableDescriptor>> change)
+    {
+        var changed = await change;
+        return new(changed.Value?.ToInfo(), changed.Error, changed.Meta);
     }
 
     private async Task<GeoResult<TableInfo>> GetTableAsync(RequestState scope, TableRef table, ReadBound bound) =>
-        Describe(scope, await Reader.TableToDescribeAsync(scope, table, bound), static record => record.Info);
+        Describe(scope, await Reader.TableToDescribeAsync(scope, table, bound), static record => record.Info.ToInfo());
 
     private Listing<TableInfo> TablesOf(string database) =>
-        new([.. _core.View.ListedTablesOf(database).Select(static table => table.Info)]);
+        new([.. _core.View.ListedTablesOf(database).Select(static table => table.Info.ToInfo())]);
 }

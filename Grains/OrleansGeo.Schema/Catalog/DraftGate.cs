@@ -56,7 +56,8 @@ internal sealed class DraftGate(GatewayServices core)
         return (true, await core.RefreshSystemAsync(scope) ?? await wait.AwaitEndAsync(scope, held));
     }
 
-    private static TableInfo? FindHeld(CatalogPlan plan) => plan.Writes.Where(static write => IsOfTable(write.Key) && !write.Value.IsEmpty)
+    private static TableDescriptor? FindHeld(CatalogPlan plan) =>
+        plan.Writes.Where(static write => IsOfTable(write.Key) && !write.Value.IsEmpty)
         .Select(static write => SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info)
         .FirstOrDefault(static table => table.Hold is not null);
 

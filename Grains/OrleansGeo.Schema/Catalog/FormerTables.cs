@@ -23,10 +23,10 @@ internal sealed class FormerTables(GatewayServices core)
     /// </summary>
     public async Task<GeoError?> CloseForAsync(RequestState scope, ImmutableArray<KeyWrite> writes)
     {
-        TableInfo[] named =
+        TableDescriptor[] named =
         [
             .. writes.Where(static write => write.Precondition.IfAbsent && SystemKeys.IsOfTable(write.Key))
-                .Select(ForeignKeyRecords.TableOf).OfType<TableInfo>(),
+                .Select(ForeignKeyRecords.TableOf).OfType<TableDescriptor>(),
         ];
         foreach (var tables in named.GroupBy(static table => table.Database))
         {
@@ -51,9 +51,9 @@ internal sealed class FormerTables(GatewayServices core)
     /// Returns the dropped tables that had some names, also in dropped or purged databases of the same name. Those that an undo brings back
     /// are left out.
     /// </summary>
-    public IEnumerable<TableInfo> Find(string database, IReadOnlySet<string> names, IReadOnlySet<long>? returning = null)
+    public IEnumerable<TableDescriptor> Find(string database, IReadOnlySet<string> names, IReadOnlySet<long>? returning = null)
     {
-        TableInfo[] all =
+        TableDescriptor[] all =
         [
             .. core.View.Dropped.Values.Select(static record => record.Info).Where(table =>
                 DroppedTables.PlainName(table.Database) == database && returning?.Contains(table.Id) != true
@@ -65,11 +65,11 @@ internal sealed class FormerTables(GatewayServices core)
             .Select(static table => table.Database).ToHashSet();
         return all.Where(table => HadName(table) || withView.Contains(table.Database));
 
-        bool HadName(TableInfo table) => NamesOf(table).Any(names.Contains);
+        bool HadName(TableDescriptor table) => NamesOf(table).Any(names.Contains);
     }
 
     /// <summary>Returns null when the ranges of dropped tables reject every version that these had in use, or are gone.</summary>
-    public async Task<GeoError?> CloseAsync(RequestState scope, IEnumerable<TableInfo> dropped)
+    public async Task<GeoError?> CloseAsync(RequestState scope, IEnumerable<TableDescriptor> dropped)
     {
         foreach (var some in dropped.Chunk(TablesAtOnce))
         {
@@ -82,9 +82,9 @@ internal sealed class FormerTables(GatewayServices core)
         return null;
     }
 
-    private static IEnumerable<string> NamesOf(TableInfo table) => table.FormerNames.Append(DroppedTables.PlainName(table.Spec.Name));
+    private static IEnumerable<string> NamesOf(TableDescriptor table) => table.FormerNames.Append(DroppedTables.PlainName(table.Spec.Name));
 
-    private async Task<GeoError?> CloseOneAsync(RequestState scope, TableInfo dropped)
+    private async Task<GeoError?> CloseOneAsync(RequestState scope, TableDescriptor dropped)
     {
         var closed = DroppedTables.IsKeptName(dropped.Spec.Name) ? dropped : DroppedTables.Kept(dropped);
         scope.Schema.ForgetTables();
@@ -111,7 +111,8 @@ internal sealed class FormerTables(GatewayServices core)
         return null;
     }
 
-    private IEnumerable<KeySpan> OpenSpansOf(TableInfo closed) => closed.Partitions.Select(static one => TableKeys.Span(one.Id)).SelectMany(
+    private IEnumerable<KeySpan> OpenSpansOf(
+        TableDescriptor closed) => closed.Partitions.Select(static one => TableKeys.Span(one.Id)).SelectMany(
         span => core.Router.TryCover(core.View, span, out var ranges)
             ? ranges.Where(range => range.MinSchemaVersion < closed.MinSchemaVersion && !IsGivenUp(range)).Select(static one => one.Span)
             : [span]);

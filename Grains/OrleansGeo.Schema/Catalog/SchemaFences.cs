@@ -25,20 +25,20 @@ internal sealed class SchemaFences(GatewayServices core)
     public static TimeSpan PatienceOf(RequestState scope) => scope.Remaining / 2;
 
     /// <summary>True when this node knows that every range enforces the minimum version.</summary>
-    public bool AreRaised(TableInfo table) => table.MinSchemaVersion <= _enforced.GetValueOrDefault(table.Id);
+    public bool AreRaised(TableDescriptor table) => table.MinSchemaVersion <= _enforced.GetValueOrDefault(table.Id);
 
     /// <summary>Returns the table that a change has written, as soon as every range enforces its minimum version.</summary>
-    public async Task<GeoResult<TableInfo>> AnswerAsync(RequestState scope, CatalogEnd end)
+    public async Task<GeoResult<TableDescriptor>> AnswerAsync(RequestState scope, CatalogEnd end)
     {
         if (end.Error is { } failed)
         {
-            return scope.Fail<TableInfo>(failed);
+            return scope.Fail<TableDescriptor>(failed);
         }
 
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
         if (!PlantedBug.Is(BugAnswersEarly) && await RaiseAsync(scope, table) is { Kind: not GeoErrorKind.NotFound } late)
         {
-            return scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
+            return scope.Fail<TableDescriptor>(CatalogCommit.Unconfirmed(
                 $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}"));
         }
 
@@ -46,7 +46,7 @@ internal sealed class SchemaFences(GatewayServices core)
     }
 
     /// <summary>Gives the ranges of some tables a short time to enforce their minimum versions. Background work does the rest.</summary>
-    public async Task TryRaiseAsync(RequestState scope, IReadOnlyList<TableInfo> tables)
+    public async Task TryRaiseAsync(RequestState scope, IReadOnlyList<TableDescriptor> tables)
     {
         var part = scope.Fork(scope.Remaining / 2 < s_shortTime ? scope.Remaining / 2 : s_shortTime);
         foreach (var some in tables.Chunk(TablesAtOnce).TakeWhile(_ => !part.IsOver))
@@ -58,7 +58,7 @@ internal sealed class SchemaFences(GatewayServices core)
     }
 
     /// <summary>Returns the highest minimum version that a range of the table enforces, or why it is not known.</summary>
-    public async Task<(int Version, GeoError? Error)> HighestAsync(RequestState scope, TableInfo table)
+    public async Task<(int Version, GeoError? Error)> HighestAsync(RequestState scope, TableDescriptor table)
     {
         var highest = 0;
         var error = await EnforceAsync(scope, table, table.MinSchemaVersion, version => highest = Math.Max(highest, version));
@@ -66,7 +66,7 @@ internal sealed class SchemaFences(GatewayServices core)
     }
 
     /// <summary>Returns null when every range enforces the minimum version, else why that is not known.</summary>
-    public async Task<GeoError?> RaiseAsync(RequestState scope, TableInfo table)
+    public async Task<GeoError?> RaiseAsync(RequestState scope, TableDescriptor table)
     {
         var version = table.MinSchemaVersion;
         if (AreRaised(table))
@@ -84,11 +84,11 @@ internal sealed class SchemaFences(GatewayServices core)
     }
 
     /// <summary>Does the same after the open transactions that use an older version have ended. For jobs, which can wait.</summary>
-    public async Task<GeoError?> RaiseWhenUnusedAsync(RequestState scope, TableInfo table) =>
+    public async Task<GeoError?> RaiseWhenUnusedAsync(RequestState scope, TableDescriptor table) =>
         await AwaitUnusedAsync(scope, table, UsersTime) ?? await RaiseAsync(scope, table);
 
     /// <summary>Returns null when no open transaction uses a version below the minimum, or the error at the end of some time.</summary>
-    public async Task<GeoError?> AwaitUnusedAsync(RequestState scope, TableInfo table, TimeSpan time)
+    public async Task<GeoError?> AwaitUnusedAsync(RequestState scope, TableDescriptor table, TimeSpan time)
     {
         if (AreRaised(table) || PlantedBug.Is(BugSparesNone))
         {
@@ -102,7 +102,7 @@ internal sealed class SchemaFences(GatewayServices core)
     }
 
     /// <summary>Does the same for any version, and asks the ranges each time. Reports the version that each range enforces.</summary>
-    public async Task<GeoError?> EnforceAsync(RequestState scope, TableInfo table, int version, Action<int>? report = null)
+    public async Task<GeoError?> EnforceAsync(RequestState scope, TableDescriptor table, int version, Action<int>? report = null)
     {
         // A repeated request has the table as it was then. Partitions that a current view does not know were removed since.
         if (table.Partitions.Any(IsUnknown) && await core.RefreshSystemAsync(scope) is { } late)
@@ -116,7 +116,8 @@ internal sealed class SchemaFences(GatewayServices core)
 
     /// <summary>Does the same for some spans of a table.</summary>
     public static async Task<GeoError?> FenceAsync(
-        GatewayServices core, RequestState scope, TableInfo table, IEnumerable<KeySpan> spans, int version, Action<int>? report = null)
+        GatewayServices core, RequestState scope, TableDescriptor table, IEnumerable<KeySpan> spans, int version,
+        Action<int>? report = null)
     {
         var isDone = true;
         var error = await SpansByRange.AskAsync(

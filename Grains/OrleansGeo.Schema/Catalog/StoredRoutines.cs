@@ -58,7 +58,7 @@ internal static class StoredRoutines
     /// </summary>
     /// <param name="routine">The routine.</param>
     /// <param name="find">Returns the record with a stored name, or null.</param>
-    public static IEnumerable<TableInfo> DistantTablesOf(SqlRoutine routine, Func<string, TableInfo?> find) =>
+    public static IEnumerable<TableDescriptor> DistantTablesOf(SqlRoutine routine, Func<string, TableDescriptor?> find) =>
         from name in routine.Syntax.Result is { IsTrigger: true } || TemporaryNames.IsSchema(routine.Schema) ? [] : routine.Outline.Tables
         let table = find(QualifiedNames.Join(name.Schema?.Text ?? routine.Schema, name.Name.Text))
         where table is { Spec: { Kind: RecordKind.Table, Locality: not TableLocality.Regional { Region: null } } }

@@ -16,7 +16,8 @@ internal static class TableHistory
     /// Returns the record after a change. If outcomes may be recorded in other places from now on, the record keeps the earlier version,
     /// and the ranges of the table must reject requests that use it.
     /// </summary>
-    public static TableInfo Keep(TableInfo before, TableInfo after) => !MayMoveOutcomes(before, after) ? after : KeepColumns(
+    public static TableDescriptor Keep(
+        TableDescriptor before, TableDescriptor after) => !MayMoveOutcomes(before, after) ? after : KeepColumns(
         before,
         after with
         {
@@ -29,7 +30,7 @@ internal static class TableHistory
     /// Returns the record after a change of a column that makes some requests invalid. It keeps the earlier version, so that such a request
     /// still gets its outcome if it is repeated. Of many such versions, the oldest and the latest are kept.
     /// </summary>
-    public static TableInfo KeepColumns(TableInfo before, TableInfo after)
+    public static TableDescriptor KeepColumns(TableDescriptor before, TableDescriptor after)
     {
         var alike = after.Earlier.Where(one => !MayMoveOutcomes(one.Table, before)).ToList();
         var kept = alike.Count < ColumnVersionsMax ? after.Earlier : after.Earlier.Remove(alike[1]);
@@ -42,14 +43,14 @@ internal static class TableHistory
     /// </summary>
     /// <param name="table">The table.</param>
     /// <param name="now">The current time, by the clock of the caller.</param>
-    public static TableInfo? Settled(TableInfo table, HlcTimestamp now)
+    public static TableDescriptor? Settled(TableDescriptor table, HlcTimestamp now)
     {
         if (table.Earlier.IsEmpty)
         {
             return null;
         }
 
-        ImmutableArray<EarlierTable> kept =
+        ImmutableArray<EarlierDescriptor> kept =
         [
             .. TableSuccession.StillSearched(table.Earlier, table.Id, now)
                 .Where(one => one.LeftAt == HlcTimestamp.Zero || now <= one.LeftAt.AddMillis(s_lookupMs))
@@ -64,7 +65,7 @@ internal static class TableHistory
 
     // Marks closed partitions as open, so that requests from before they were closed are valid for this version. If the region is in the
     // key, the version from before is kept too.
-    private static TableInfo Reopened(TableInfo table) =>
+    private static TableDescriptor Reopened(TableDescriptor table) =>
         table.Spec.Locality is not TableLocality.RegionalByRow byRow || table.IsKey(byRow.Column)
         || table.Partitions.All(static one => one.TakesRows)
             ? table
@@ -74,11 +75,11 @@ internal static class TableHistory
                     one => table.PartitionIn(one.Region) == one ? one with { TakesRows = true } : one)],
             };
 
-    private static bool HaveSameColumns(TableInfo a, TableInfo b) =>
+    private static bool HaveSameColumns(TableDescriptor a, TableDescriptor b) =>
         a.Spec.Columns.SequenceEqual(b.Spec.Columns) && a.ColumnHistories.SequenceEqual(b.ColumnHistories)
         && a.Spec.Checks.SequenceEqual(b.Spec.Checks) && a.PendingChecks.SequenceEqual(b.PendingChecks) && a.PendingType == b.PendingType;
 
-    private static bool MayMoveOutcomes(TableInfo a, TableInfo b)
+    private static bool MayMoveOutcomes(TableDescriptor a, TableDescriptor b)
     {
         if (a.Id != b.Id)
         {

@@ -98,7 +98,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         return new(latencies.ToImmutable());
     }
 
-    public Listing<RangeInfo> Ranges(TableInfo? table)
+    public Listing<RangeInfo> Ranges(TableDescriptor? table)
     {
         var ranges = ImmutableArray.CreateBuilder<RangeInfo>();
         var placement = CheckPlacement();

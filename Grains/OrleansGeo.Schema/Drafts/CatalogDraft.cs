@@ -2,7 +2,7 @@ namespace OrleansGeo.Schema.Drafts;
 
 /// <summary>A table whose record names a draft.</summary>
 /// <param name="Before">Its definition when the draft got it; null for a table that the draft has created.</param>
-internal sealed record HeldTable(TableInfo? Before)
+internal sealed record HeldTable(TableDescriptor? Before)
 {
     /// <summary>The lowest schema version that its ranges are certain to accept.</summary>
     public int VersionMin { get; init; }
@@ -63,7 +63,7 @@ internal sealed class CatalogDraft : ICatalogDraft
                 || known.Databases != databases)
             {
                 var unchanged = _held.Where(one => !definitions.ContainsKey(one.Key)).Select(static one => one.Value.Before);
-                TableInfo[] own = [.. definitions.Values.Concat(unchanged.OfType<TableInfo>()).Select(Usable)];
+                TableDescriptor[] own = [.. definitions.Values.Concat(unchanged.OfType<TableDescriptor>()).Select(Usable)];
                 _view = (shared, definitions, databases, DraftViews.With(DraftViews.With(shared, own), Record.Database, databases));
             }
 
@@ -73,9 +73,9 @@ internal sealed class CatalogDraft : ICatalogDraft
 
     /// <summary>
     /// The definitions that a commit publishes, by the ids of their tables. A table that never existed for others is left out. The
-    /// publication completes their <see cref="TableInfo.LoadedAt"/>.
+    /// publication completes their <see cref="TableDescriptor.LoadedAt"/>.
     /// </summary>
-    public ImmutableSortedDictionary<long, TableInfo> Result => Transaction.Definitions
+    public ImmutableSortedDictionary<long, TableDescriptor> Result => Transaction.Definitions
         .SetItems(Transaction.Definitions.Where(one => HoldOf(one.Key) is { IsFilled: true })
             .Select(one => KeyValuePair.Create(one.Key, one.Value with { LoadedAt = SettledAt.Next })))
         .RemoveRange(Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
@@ -85,7 +85,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     public bool HasChanges => !Transaction.Databases.IsEmpty || !Result.IsEmpty;
 
     /// <summary>The tables that it holds and that others know, as it has found them.</summary>
-    public IEnumerable<TableInfo> SharedTables => _held.Values.Select(static held => held.Before).OfType<TableInfo>();
+    public IEnumerable<TableDescriptor> SharedTables => _held.Values.Select(static held => held.Before).OfType<TableDescriptor>();
 
     public bool Has(long table) => _held.ContainsKey(table) || Transaction.Definitions.ContainsKey(table);
 
@@ -93,7 +93,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     public bool IsNew(long table) => HoldOf(table)?.Before is null;
 
     /// <summary>True if no other transaction has seen a table, nor one that it replaces.</summary>
-    public bool HasCreated(TableInfo table) => Has(table.Identity) && IsNew(table.Identity);
+    public bool HasCreated(TableDescriptor table) => Has(table.Identity) && IsNew(table.Identity);
 
     /// <summary>True if one of its tables has no rows but those that its transaction writes.</summary>
     public bool HasOnlyOwnRows(long table) => HoldOf(table) is null or { Before: null, IsFilled: false };
@@ -109,16 +109,16 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>
     /// Returns a definition of one of its tables with a version that the ranges accept. Without a minimum, it would not be sent.
     /// </summary>
-    public TableInfo Usable(TableInfo table) =>
+    public TableDescriptor Usable(TableDescriptor table) =>
         HoldOf(table.Id) is { VersionMin: > 0 and var min } && (table.SchemaVersion < min || table.MinSchemaVersion == 0)
             ? table with { SchemaVersion = Math.Max(table.SchemaVersion, min), MinSchemaVersion = Math.Max(table.MinSchemaVersion, 1) }
             : table;
 
     /// <summary>True if its transaction writes or deletes rows of a table.</summary>
-    public bool HasWritten(TableInfo table) => IndexSpans.Rows(table, null).Any(rows => Transaction.Writes.CountIn(rows) > 0);
+    public bool HasWritten(TableDescriptor table) => IndexSpans.Rows(table, null).Any(rows => Transaction.Writes.CountIn(rows) > 0);
 
     /// <summary>Returns the stored keys of the rows that its transaction has written to a table, without the deleted ones.</summary>
-    public Key[] RowsWrittenTo(TableInfo table) =>
+    public Key[] RowsWrittenTo(TableDescriptor table) =>
     [
         .. IndexSpans.Rows(table, null).SelectMany(Transaction.Writes.In).Where(static row => row.Value.Value is not null)
             .Select(static row => row.Key),
@@ -132,7 +132,7 @@ internal sealed class CatalogDraft : ICatalogDraft
         : null;
 
     /// <summary>Adds definitions to its transaction. The cost does not grow with the number of earlier ones.</summary>
-    public void Define(ImmutableSortedDictionary<long, TableInfo> changed)
+    public void Define(ImmutableSortedDictionary<long, TableDescriptor> changed)
     {
         var before = Transaction.Definitions;
         Transaction.Definitions = before.SetItems(changed);

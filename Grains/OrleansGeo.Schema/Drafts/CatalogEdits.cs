@@ -24,7 +24,7 @@ internal sealed record TableEdit(object Request)
     public IReadOnlyList<RemovedForeignKey>? RemovedForeignKeys { get; init; }
 
     /// <summary>Other records from which the change was computed. It is refused if one of them has changed since.</summary>
-    public ImmutableArray<TableInfo> Sources { get; init; } = [];
+    public ImmutableArray<TableDescriptor> Sources { get; init; } = [];
 
     /// <summary>Returns the most ids that the change takes in a database.</summary>
     public int IdsIn(DatabaseSpec database) => Request switch
@@ -71,7 +71,8 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     public SystemView View { get; private set; } = view;
 
     /// <summary>The tables that the changes have created, changed or dropped, by their ids.</summary>
-    public ImmutableSortedDictionary<long, TableInfo> Changed { get; private set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
+    public ImmutableSortedDictionary<long, TableDescriptor> Changed { get; private set; } =
+        ImmutableSortedDictionary<long, TableDescriptor>.Empty;
 
     /// <summary>The schemas and settings that the changes have changed.</summary>
     public DatabaseEdits Databases { get; private set; } = DatabaseEdits.None;
@@ -126,34 +127,34 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         Needed.AddRange(rules.Needed.Select(static record => record.Id));
 
         // No query asks the range of a view, and not all ask that of a routine. So their tables must refuse the former definition.
-        var records = changed.Keys.Select(_before.FindRecord).OfType<TableInfo>().ToList();
+        var records = changed.Keys.Select(_before.FindRecord).OfType<TableDescriptor>().ToList();
         var tables = records.SelectMany(_before.SourcesOf).Concat(records.SelectMany(TablesOfRoutines))
             .Where(one => one.Spec.Kind == RecordKind.Table && !changed.ContainsKey(one.Identity)).DistinctBy(static one => one.Id);
         return rules.Check()
             ?? WriteAll(PlantedBug.Is(BugLeavesTablesOfView) ? [] : [.. tables.Select(HeldTables.WithoutHold).Select(IndexSteps.Newer)]);
 
-        IEnumerable<TableInfo> TablesOfRoutines(TableInfo record) =>
+        IEnumerable<TableDescriptor> TablesOfRoutines(TableDescriptor record) =>
             !StoredRoutines.HasOtherCode(record.Spec, changed[record.Identity]?.Spec) || PlantedBug.Is(BugLeavesTablesOfRoutine) ? []
             : StoredRoutines.In(record.Spec)
                 .SelectMany(routine => StoredRoutines.DistantTablesOf(routine, name => View.FindTable(new(database.Name, name))?.Info));
     }
 
-    private static KeyWrite WriteOf(TableInfo table, ReadOnlyMemory<byte> record) =>
+    private static KeyWrite WriteOf(TableDescriptor table, ReadOnlyMemory<byte> record) =>
         new(WriteKind.Put, DraftPublication.KeyOf(table), record, Precondition.None);
 
     // A repeated request keeps its plan, and the rollback of its earlier attempt has raised the versions of its records.
-    private static bool IsAsPlanned(TableInfo record, TableInfo planned)
+    private static bool IsAsPlanned(TableDescriptor record, TableDescriptor planned)
     {
         return record.Id == planned.Id && (record.SchemaVersion == planned.SchemaVersion || Encode(record).SequenceEqual(Encode(planned)));
 
-        static byte[] Encode(TableInfo one) =>
+        static byte[] Encode(TableDescriptor one) =>
             SystemRecords.Encode(HeldTables.WithoutHold(one) with { SchemaVersion = 1, MinSchemaVersion = 0, Earlier = [] });
     }
 
-    private bool HasChanged(TableInfo planned) => _before.FindRecord(planned.Identity) is not { } now || !IsAsPlanned(now, planned);
+    private bool HasChanged(TableDescriptor planned) => _before.FindRecord(planned.Identity) is not { } now || !IsAsPlanned(now, planned);
 
     // Another draft may hold the table. If the change is possible, it is applied again after that has ended.
-    private GeoError? Change(TableRef name, Func<TableInfo, GeoError?> change) =>
+    private GeoError? Change(TableRef name, Func<TableDescriptor, GeoError?> change) =>
         View.Tables.GetValueOrDefault((name.Database, name.Table)) is { } table ? change(HeldTables.WithoutHold(table.Info))
         : CatalogReader.NoTable(name);
 
@@ -178,7 +179,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
     private void Edit(DatabaseEdits edits) => (Databases, View) = (Databases.Then(edits), DraftViews.With(View, database.Name, edits));
 
-    private GeoError? Redefine(TableInfo record, DefinitionChange change)
+    private GeoError? Redefine(TableDescriptor record, DefinitionChange change)
     {
         if (record.Id != change.Planned.Id || (change.Next is not null && !IsAsPlanned(record, change.Planned)))
         {
@@ -198,7 +199,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return Write(record, dropsExpression ? TableHistory.KeepColumns(record, changed) : changed);
     }
 
-    private GeoError? MakeConstraint(TableInfo table, IndexChange change)
+    private GeoError? MakeConstraint(TableDescriptor table, IndexChange change)
     {
         if (table.Spec.Indexes.FirstOrDefault(one => one.Name == change.Index) is not { Unique: true, IsComputed: false } index)
         {
@@ -211,7 +212,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             : Alter(next, new TableAlteration.RenameIndex(change.Index, change.Name));
     }
 
-    private GeoError? SetComment(TableInfo table, TableComment comment)
+    private GeoError? SetComment(TableDescriptor table, TableComment comment)
     {
         var spec = TableComments.With(table.Spec, comment);
         return !TableComments.PartsOf(spec).Contains(comment) ? Successors.Changed
@@ -221,7 +222,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     }
 
     // A write to the parent may ask no range of the child. So the parent's ranges too must refuse a node that has the former key.
-    private GeoError? ChangeForeignKey(TableInfo table, ForeignKeyChange change)
+    private GeoError? ChangeForeignKey(TableDescriptor table, ForeignKeyChange change)
     {
         if (table.Spec.ForeignKeys.FirstOrDefault(key => key.Name == change.Name) is not { Link.Parent: var parentId })
         {
@@ -251,7 +252,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return Write(before: null, ForeignKeyStates.With(TableEdits.Create(database, normal, ref _nextId), keys));
     }
 
-    private GeoError? Drop(TableInfo table, TableEdit edit)
+    private GeoError? Drop(TableDescriptor table, TableEdit edit)
     {
         if ((edit.DroppedId ?? table.Id) != table.Id)
         {
@@ -270,13 +271,13 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return Write(table, DroppedTables.Kept(table) with { RemovedForeignKeys = [.. edit.RemovedForeignKeys ?? []] });
     }
 
-    private GeoError? AddColumns(TableInfo table, TableChange change)
+    private GeoError? AddColumns(TableDescriptor table, TableChange change)
     {
         var changed = table;
         return TableEdits.TryAddColumns(change, inputs, ref changed) ?? Write(table, changed);
     }
 
-    private GeoError? Alter(TableInfo table, TableAlteration alteration)
+    private GeoError? Alter(TableDescriptor table, TableAlteration alteration)
     {
         var changed = table;
         var unusable = alteration is not TableAlteration.Rename { Name: var name } ? null
@@ -284,7 +285,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return unusable ?? TableEdits.TryAlter(alteration, ref changed) ?? Write(table, changed);
     }
 
-    private GeoError? ChangeSequence(TableInfo sequence, SequenceChange change)
+    private GeoError? ChangeSequence(TableDescriptor sequence, SequenceChange change)
     {
         if (change is SequenceChange.Continue next)
         {
@@ -301,10 +302,10 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return error;
     }
 
-    private GeoError? WriteAll(TableInfo[] tables) =>
+    private GeoError? WriteAll(TableDescriptor[] tables) =>
         tables.Select(table => Write(View.TableOf(table.Id)!.Info, table)).FirstOrDefault(static error => error is not null);
 
-    private GeoError? ChangeIndex(TableInfo table, IndexWork work, long? droppedId)
+    private GeoError? ChangeIndex(TableDescriptor table, IndexWork work, long? droppedId)
     {
         var position = table.Spec.Indexes.Index().FirstOrDefault(one => one.Item.Name == work.Name, (-1, null!)).Index;
         position = position >= 0 && (droppedId ?? table.IndexStates[position].Id) == table.IndexStates[position].Id ? position : -1;
@@ -324,7 +325,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return Write(table, indexed);
     }
 
-    private GeoError? Replace(TableInfo table, TableReplacement change)
+    private GeoError? Replace(TableDescriptor table, TableReplacement change)
     {
         var (work, error) = Successors.Plan(View, database, table, change, ref _nextId);
         if (work is null)
@@ -335,7 +336,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         var children = ForeignKey.To(View, table).Select(static key => HeldTables.WithoutHold(key.Child))
             .Where(child => child.Id != table.Id).DistinctBy(static child => child.Id)
             .Select(child => TableSuccession.Relinked(IndexSteps.Newer(child), table.Id, work.Table.Id));
-        TableInfo[] changed = [work.Table, DroppedTables.Kept(table), .. children];
+        TableDescriptor[] changed = [work.Table, DroppedTables.Kept(table), .. children];
         Work.Add(work);
         return Write([.. changed.Select(static one => WriteOf(one, SystemRecords.Encode(one)))]) ?? TestConvertedKeys(work);
     }
@@ -356,7 +357,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return null;
     }
 
-    private GeoError? Constrain(TableInfo table, (ValidationPlan? Plan, GeoError? Error) planned)
+    private GeoError? Constrain(TableDescriptor table, (ValidationPlan? Plan, GeoError? Error) planned)
     {
         var error = planned.Error ?? (planned.Plan!.Table is { } begun ? Write(table, begun) : null);
         if (error is not null || planned.Plan!.IsDone)
@@ -370,7 +371,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         return constraint.TryAccept(out var accepted) ?? Write(pending, accepted);
     }
 
-    private GeoError? Write(TableInfo? before, TableInfo after)
+    private GeoError? Write(TableDescriptor? before, TableDescriptor after)
     {
         ImmutableArray<KeyWrite> writes = [WriteOf(after, SystemRecords.Encode(before is null ? after : WithNewCounters(before, after)))];
         return Write(before is null || before.Spec.Name == after.Spec.Name ? writes : writes.Add(WriteOf(before, record: default)));
@@ -403,7 +404,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
     }
 
     // A counter is not rolled back. So a later change, which may get the same column id, must not find it.
-    private TableInfo WithNewCounters(TableInfo before, TableInfo after)
+    private TableDescriptor WithNewCounters(TableDescriptor before, TableDescriptor after)
     {
         return after with { Spec = after.Spec with { Columns = [.. after.Spec.Columns.Zip(after.ColumnIds, WithCounter)] } };
 

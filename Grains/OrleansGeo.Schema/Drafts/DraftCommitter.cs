@@ -80,7 +80,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     public Task<GeoError?> RecordRollbackAsync(RequestState scope)
     {
         draft.Transaction.Databases = DatabaseEdits.None;
-        return PublishAsync(scope, ImmutableSortedDictionary<long, TableInfo>.Empty);
+        return PublishAsync(scope, ImmutableSortedDictionary<long, TableDescriptor>.Empty);
     }
 
     // Without a change, no write of the catalog would show that the locked tables were lost.
@@ -131,18 +131,18 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         return await _holds.StoreAsync(scope);
     }
 
-    private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
+    private async Task<GeoError?> PrepareAsync(RequestState scope, ImmutableSortedDictionary<long, TableDescriptor> result)
     {
         var tables = PlantedBug.Is(BugPublishesOpenTables) ? result.Keys.Where(draft.IsNew) : result.Keys;
         return await _holds.MakeExclusiveAsync(scope, tables) ?? await CloseFormerAsync(scope, result);
     }
 
     // Each decision repeats this, because another table may have had one of the names in the meantime.
-    private async Task<GeoError?> CloseFormerAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result)
+    private async Task<GeoError?> CloseFormerAsync(RequestState scope, ImmutableSortedDictionary<long, TableDescriptor> result)
     {
         var names = result.Values.Where(table => draft.HoldOf(table.Id)!.Before?.Spec.Name != table.Spec.Name)
             .Select(static table => table.Spec.Name).ToHashSet(StringComparer.Ordinal);
-        TableInfo[] former = [.. _formers.Find(draft.Record.Database, names).Where(table => !_closed.Contains(table.Id))];
+        TableDescriptor[] former = [.. _formers.Find(draft.Record.Database, names).Where(table => !_closed.Contains(table.Id))];
         if (await _formers.CloseAsync(scope, former) is { } open)
         {
             return DraftServices.Unfinished(open, "the name could not be given");
@@ -153,7 +153,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     }
 
     private async Task<(HlcTimestamp At, GeoError? Error)> CommitWithRowsAsync(
-        RequestState scope, RowCommit commitRows, ImmutableSortedDictionary<long, TableInfo> result)
+        RequestState scope, RowCommit commitRows, ImmutableSortedDictionary<long, TableDescriptor> result)
     {
         // No other request can remove a held table, so the outcome stays readable.
         var anchor = draft.Usable((result.IsEmpty ? draft.SharedTables : result.Values)
@@ -177,7 +177,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAnnouncementAsync(
-        RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
+        RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableDescriptor> result)
     {
         if (await FindConflictAsync(scope, view, result) is { } conflict)
         {
@@ -195,11 +195,12 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         return (new([CatalogChanges.Touch(view.Databases[draft.Record.Database]), .. records]), null);
     }
 
-    private DraftPublication PublicationOf(SystemView view, ImmutableSortedDictionary<long, TableInfo> result) =>
+    private DraftPublication PublicationOf(SystemView view, ImmutableSortedDictionary<long, TableDescriptor> result) =>
         new(view, draft.Record.Id, result) { Databases = draft.Transaction.Databases };
 
     // Another announced draft may have taken names. Its publication then changes the database, so the writes for this view are refused.
-    private async Task<GeoError?> FindConflictAsync(RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableInfo> result)
+    private async Task<GeoError?> FindConflictAsync(
+        RequestState scope, SystemView view, ImmutableSortedDictionary<long, TableDescriptor> result)
     {
         var conflict = PublicationOf(view, result).FindConflict(draft.Database.Spec) ?? await CloseFormerAsync(scope, result);
         if (conflict is not null || view.AnnouncedDraftIn(draft.Record.Database) is null)
@@ -210,7 +211,7 @@ internal sealed class DraftCommitter(GatewayServices core, DraftServices service
         return await TableWait.AwaitPublicationAsync(core, scope, draft.Record.Database);
     }
 
-    private Task<GeoError?> PublishAsync(RequestState scope, ImmutableSortedDictionary<long, TableInfo> result) =>
+    private Task<GeoError?> PublishAsync(RequestState scope, ImmutableSortedDictionary<long, TableDescriptor> result) =>
         services.Receipts.PublishAsync(scope, draft.Record, async () =>
         {
             var view = core.View;

@@ -1,4 +1,3 @@
-using OrleansGeo.Placement;
 using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Schema.Drafts;
@@ -25,13 +24,13 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     public static GeoError Outdated { get; } = OpenTransactionErrors.Conflict("a table was changed while the statement waited for it");
 
     /// <summary>False while a job changes a table. No draft can hold it then, because the job would write over its definition.</summary>
-    public static bool IsSettled(TableInfo table, DatabaseSpec? database) => table is { Becomes: null, IsBeingValidated: false }
+    public static bool IsSettled(TableDescriptor table, DatabaseSpec? database) => table is { Becomes: null, IsBeingValidated: false }
         && table.IndexStates.All(static index => index.Phase == IndexPhase.Ready)
         && table.Spec.ForeignKeys.All(static key => key.Validation is null)
         && (database is null || TableLocalityChanges.Opened(table, database) is null);
 
     /// <summary>Returns the write that replaces the record of a held table.</summary>
-    public static KeyWrite Rewrite(SystemView view, TableRecord record, TableInfo next) => new(
+    public static KeyWrite Rewrite(SystemView view, TableRecord record, TableDescriptor next) => new(
         WriteKind.Put, HeldTables.KeyOf(view, record.Info), SystemRecords.Encode(next), Precondition.VersionIs(record.Version));
 
     /// <summary>Returns the first of some consecutive ids. The draft takes more and more at once.</summary>
@@ -58,7 +57,8 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     /// <summary>Holds some tables that existed in the snapshot of a statement. The error may be <see cref="Outdated"/>.</summary>
     public async Task<GeoError?> HoldAsync(RequestState scope, SystemView planned, IEnumerable<long> tables)
     {
-        TableInfo[] wanted = [.. tables.Distinct().Where(id => !draft.Has(id)).Select(id => planned.TableOf(id)?.Info).OfType<TableInfo>()];
+        TableDescriptor[] wanted =
+            [.. tables.Distinct().Where(id => !draft.Has(id)).Select(id => planned.TableOf(id)?.Info).OfType<TableDescriptor>()];
         if (wanted.Length == 0)
         {
             return null;
@@ -78,7 +78,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     public async Task<GeoError?> MakeExclusiveAsync(RequestState scope, IEnumerable<long> tables)
     {
         long[] open = [.. tables.Distinct().Where(id => draft.Has(id) && !draft.HoldsExclusively(id))];
-        TableInfo[] created = [.. open.Where(draft.IsNew).Select(id => draft.Transaction.Definitions[id])];
+        TableDescriptor[] created = [.. open.Where(draft.IsNew).Select(id => draft.Transaction.Definitions[id])];
         long[] closing = [.. open.Where(id => !draft.IsNew(id))];
         long[] marked = [.. closing.Where(id => core.View.TableOf(id)?.Info.Hold is { IsClosed: false })];
         var (firstId, error) = await TakeIdsAsync(scope, created.Sum(static table => table.Partitions.Length));
@@ -115,7 +115,8 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     }
 
     /// <summary>Changes the records of held tables, which other requests use.</summary>
-    public Task<GeoError?> ChangeAsync(RequestState scope, long[] tables, Func<TableInfo, TableInfo> change) => WriteAsync(scope, view =>
+    public Task<GeoError?> ChangeAsync(
+        RequestState scope, long[] tables, Func<TableDescriptor, TableDescriptor> change) => WriteAsync(scope, view =>
     {
         var writes = tables.Select(id => view.TableOf(id)!).Select(record => Rewrite(view, record, change(record.Info)));
         return Task.FromResult<(CatalogPlan?, GeoError?)>((new([.. writes]), null));
@@ -171,7 +172,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         return GatewayServices.Deadline("the catalog kept changing; nothing was changed");
     }
 
-    private TableInfo RecordOf(long table) => core.View.TableOf(table)!.Info;
+    private TableDescriptor RecordOf(long table) => core.View.TableOf(table)!.Info;
 
     // The marked tables were open before this statement. If it gives up, others must not wait for the rest of the block.
     private async Task<GeoError?> CloseAsync(RequestState scope, long[] tables, long[] marked)
@@ -201,7 +202,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     // A transaction that wrote its intents before a fence may commit at a later timestamp.
     private async Task<GeoError?> SettleAsync(RequestState scope, long[] tables)
     {
-        TableInfo[] closed = [.. tables.Select(id => draft.Usable(draft.HoldOf(id)!.Before!))];
+        TableDescriptor[] closed = [.. tables.Select(id => draft.Usable(draft.HoldOf(id)!.Before!))];
         var part = scope.Fork(s_fenceTimeout);
         part.Schema.RelyOn(new());
         Array.ForEach(closed, part.AddTable);
@@ -227,7 +228,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         return draft.FindLoss() ?? end.Error ?? CatalogReader.Unexpected(end.Outcome);
     }
 
-    private async ValueTask<TableObstacle?> FindObstacleAsync(RequestState scope, TableInfo[] wanted)
+    private async ValueTask<TableObstacle?> FindObstacleAsync(RequestState scope, TableDescriptor[] wanted)
     {
         foreach (var planned in wanted)
         {
@@ -250,7 +251,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
         return null;
     }
 
-    private (CatalogPlan? Plan, GeoError? Error) PlanHolds(SystemView view, TableInfo[] wanted)
+    private (CatalogPlan? Plan, GeoError? Error) PlanHolds(SystemView view, TableDescriptor[] wanted)
     {
         if (!Array.TrueForAll(wanted, table => ReferenceEquals(view.TableOf(table.Id)?.Info, table)))
         {
@@ -268,7 +269,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanExclusiveAsync(
-        RequestState scope, SystemView view, long[] closing, TableInfo[] created, long nextId)
+        RequestState scope, SystemView view, long[] closing, TableDescriptor[] created, long nextId)
     {
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         foreach (var record in closing.Select(id => view.TableOf(id)!).Where(static record => !record.Info.Hold!.IsClosed))
@@ -283,7 +284,7 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
             writes.Add(new(WriteKind.Put, SystemKeys.Dropped(table.Id), SystemRecords.Encode(hidden), Precondition.Absent));
             foreach (var partition in table.Partitions)
             {
-                var needs = RangeNeeds.Of(draft.Database.Spec, table, partition.Region);
+                var needs = TableNeeds.Of(draft.Database.Spec, table, partition.Region);
                 var (placed, refusal) = await services.Placement.PlaceNewAsync(scope, needs, "survive");
                 if (placed is null)
                 {

@@ -42,11 +42,11 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
     }
 
     // Whichever node ends the draft must know of the entries.
-    private static TableInfo Noted(TableInfo table, long index) =>
+    private static TableDescriptor Noted(TableDescriptor table, long index) =>
         table with { Hold = table.Hold! with { Indexes = table.Hold.Indexes.Add(index) } };
 
     // Other requests compute the entries, so they must know the columns. They cannot know the rows that the transaction writes.
-    private bool CanBuildOnline(TableInfo table, IndexSpec index) =>
+    private bool CanBuildOnline(TableDescriptor table, IndexSpec index) =>
         draft.HoldOf(table.Id) is { Before: { } before } && core.View.TableOf(table.Id)?.Info is { Hold.IsClosed: false }
         && !draft.HasWritten(table)
         && table.Spec.Columns.Select(static column => column.Name).Where(index.Uses)
@@ -68,7 +68,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         return await FillAsync(scope, filling, IndexSteps.PositionOf(filling, id), pending: null);
 
         // The draft may have dropped an index with the same name.
-        TableInfo Add(TableInfo now) => IndexSteps.Added(
+        TableDescriptor Add(TableDescriptor now) => IndexSteps.Added(
             Noted(now, id),
             index with
             {
@@ -78,10 +78,10 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
             id);
     }
 
-    private async Task<GeoError?> StepAsync(RequestState scope, long table, Func<TableInfo, TableInfo> change) =>
+    private async Task<GeoError?> StepAsync(RequestState scope, long table, Func<TableDescriptor, TableDescriptor> change) =>
         await holds.ChangeAsync(scope, [table], change) ?? draft.FindLoss() ?? await holds.FenceAsync(scope, table);
 
-    private async Task<GeoError?> FillAsync(RequestState scope, TableInfo table, int position, WriteBuffer? pending)
+    private async Task<GeoError?> FillAsync(RequestState scope, TableDescriptor table, int position, WriteBuffer? pending)
     {
         var (index, rows) = (RowLayout.Of(table).Indexes[position], services.Rows);
         var backfill = new IndexBackfill(core, rows.TransactionReads, rows.Resolver, rows.Removal, pending);
@@ -120,7 +120,7 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         bool MustStop() => scope.IsOver || draft.FindLoss() is not null;
     }
 
-    private async Task<GeoError?> AddOwnRowsAsync(RequestState scope, TableInfo table)
+    private async Task<GeoError?> AddOwnRowsAsync(RequestState scope, TableDescriptor table)
     {
         var (rows, transaction) = (PlantedBug.Is(BugSkipsOwnRows) ? [] : draft.RowsWrittenTo(table), draft.Transaction);
         var writer = new OpenWriter(core, services.Reads, services.Rows.Reads);

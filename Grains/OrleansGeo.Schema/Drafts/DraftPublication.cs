@@ -10,7 +10,7 @@ namespace OrleansGeo.Schema.Drafts;
 /// <param name="view">The catalog.</param>
 /// <param name="draft">The id of the draft.</param>
 /// <param name="result">The new definitions by the ids of their tables; none for a rollback.</param>
-internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyDictionary<long, TableInfo> result)
+internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyDictionary<long, TableDescriptor> result)
 {
     /// <summary>Test builds only: a draft is published although another table has one of its names.</summary>
     public const string BugIgnoresNames = "drafts.ignores-taken-names";
@@ -34,11 +34,12 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
         .WithState(SqlStates.LimitExceeded);
 
     /// <summary>Returns the key of a table's record. A table with a kept name is dropped.</summary>
-    public static Key KeyOf(TableInfo table) =>
+    public static Key KeyOf(TableDescriptor table) =>
         DroppedTables.IsKeptName(table.Spec.Name) ? SystemKeys.Dropped(table.Id) : SystemKeys.Table(table.Database, table.Spec.Name);
 
     /// <summary>Returns null unless a table that a draft has not changed has the name of one of its own.</summary>
-    public static GeoError? FindTakenName(SystemView view, IReadOnlyDictionary<long, TableInfo> result) => result.Values.FirstOrDefault(
+    public static GeoError? FindTakenName(
+        SystemView view, IReadOnlyDictionary<long, TableDescriptor> result) => result.Values.FirstOrDefault(
         table => view.FindTable(new(table.Database, table.Spec.Name)) is { } other && !result.ContainsKey(other.Info.Id)) is { } taken
         && !PlantedBug.Is(BugIgnoresNames)
             ? OpenTransactionErrors.Conflict($"another transaction has given the name {taken.Spec.Name} to a table")
@@ -115,19 +116,20 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
     }
 
     // By the ids of the tables that they replace. Others have never seen a predecessor that the draft has created.
-    private Dictionary<long, TableInfo> FindSuccessors() => _held.Where(static record => HeldTables.IsHidden(record.Info))
-        .Select(record => result.GetValueOrDefault(record.Info.Id)).OfType<TableInfo>()
+    private Dictionary<long, TableDescriptor> FindSuccessors() => _held.Where(static record => HeldTables.IsHidden(record.Info))
+        .Select(record => result.GetValueOrDefault(record.Info.Id)).OfType<TableDescriptor>()
         .Where(table => table.Lineage is { } line && view.TableOf(line.Predecessor) is { } former && !HeldTables.IsHidden(former.Info))
         .ToDictionary(static table => table.Lineage!.Predecessor);
 
     // A table that the draft has created and then rewritten is published without its lineage.
-    private Dictionary<long, long> NewIdentities(Dictionary<long, TableInfo> successors) => _held
+    private Dictionary<long, long> NewIdentities(Dictionary<long, TableDescriptor> successors) => _held
         .Where(static record => HeldTables.IsHidden(record.Info)).Select(record => result.GetValueOrDefault(record.Info.Id))
-        .OfType<TableInfo>().Where(table => table.Lineage is { } line && !successors.ContainsKey(line.Predecessor))
+        .OfType<TableDescriptor>().Where(table => table.Lineage is { } line && !successors.ContainsKey(line.Predecessor))
         .ToDictionary(static table => table.Identity, static table => table.Id);
 
     // A table is replaced when the rows of its draft commit, and without rows by this write.
-    private TableInfo InLine(TableInfo record, TableInfo published, Dictionary<long, TableInfo> successors, HlcTimestamp now) =>
+    private TableDescriptor InLine(
+        TableDescriptor record, TableDescriptor published, Dictionary<long, TableDescriptor> successors, HlcTimestamp now) =>
         successors.TryGetValue(record.Id, out var successor) ? published with { Successor = successor.Id, DroppedAt = RowsAt }
         : !HeldTables.IsHidden(record) || published.Lineage is not { } line ? published
         : !successors.ContainsKey(line.Predecessor) ? published with { Lineage = null }
@@ -141,9 +143,9 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
             Earlier = TableSuccession.EarlierAfter(HeldTables.WithoutHold(view.TableOf(line.Predecessor)!.Info), now),
         };
 
-    private static IEnumerable<long> IdsOf(TableInfo table) => table.IndexStates.Select(static index => index.Id);
+    private static IEnumerable<long> IdsOf(TableDescriptor table) => table.IndexStates.Select(static index => index.Id);
 
-    private TableInfo Published(TableInfo record, TableInfo next, long[] added, HlcTimestamp now)
+    private TableDescriptor Published(TableDescriptor record, TableDescriptor next, long[] added, HlcTimestamp now)
     {
         // No request has used a new table, and its entries are as old as its rows.
         if (HeldTables.IsHidden(record))
@@ -163,7 +165,7 @@ internal sealed class DraftPublication(SystemView view, string draft, IReadOnlyD
 
     // The transactions for which the draft has waited in vain keep their version. Only prepared indexes need a new minimum. Requests carry
     // no version while the minimum is zero.
-    private static TableInfo Restored(TableInfo held)
+    private static TableDescriptor Restored(TableDescriptor held)
     {
         var table = HeldTables.WithoutHold(held);
         if (held.Hold!.IsClosed)

@@ -122,7 +122,7 @@ internal sealed class DraftRecovery(GatewayServices core, CatalogCommit commit) 
             return (null, OpenTransactionErrors.Conflict("another node has changed the draft"));
         }
 
-        var result = HeldTables.Of(view, draft.Id).Select(static record => record.Info.Hold!.Next).OfType<TableInfo>()
+        var result = HeldTables.Of(view, draft.Id).Select(static record => record.Info.Hold!.Next).OfType<TableDescriptor>()
             .Where(_ => rowsAt is not null).ToDictionary(static table => table.Id);
         core.Host.TryObserve(rowsAt ?? HlcTimestamp.Zero);
         var databases = rowsAt is null ? DatabaseEdits.None : draft.DatabaseEdits;

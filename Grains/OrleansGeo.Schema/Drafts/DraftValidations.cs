@@ -139,7 +139,7 @@ internal sealed class DraftValidations(
     }
 
     // The transaction writes the values again, which gives them the form of their present type.
-    private async Task<GeoError?> RewriteAsync(RequestState scope, TableInfo table, List<OutdatedValue> values)
+    private async Task<GeoError?> RewriteAsync(RequestState scope, TableDescriptor table, List<OutdatedValue> values)
     {
         var (writes, region) = (new StepWrite[values.Count], core.Host.Self.Region);
         foreach (var (i, value) in values.Index())

@@ -10,7 +10,7 @@ internal static class DraftViews
     };
 
     /// <summary>Returns a view with other definitions of some tables, and with new ones. A table with a kept name is dropped.</summary>
-    public static SystemView With(SystemView view, IReadOnlyCollection<TableInfo> tables)
+    public static SystemView With(SystemView view, IReadOnlyCollection<TableDescriptor> tables)
     {
         var (named, dropped) = (view.Tables.ToBuilder(), view.Dropped.ToBuilder());
         var (formerNames, byPartition) = (view.FormerTableNames.ToBuilder(), view.TablesByPartition.ToBuilder());

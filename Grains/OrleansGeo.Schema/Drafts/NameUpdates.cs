@@ -92,7 +92,7 @@ internal sealed class NameUpdates(CatalogEdits edits, ObjectGraph before, string
         return SerialLinks.Find(link, Objects) ?? link;
     }
 
-    private TableInfo WithMovedFunctions(TableInfo user)
+    private TableDescriptor WithMovedFunctions(TableDescriptor user)
     {
         if (ObjectUses.Of(user).All(use => Moved(use) == use))
         {
@@ -118,7 +118,7 @@ internal sealed class NameUpdates(CatalogEdits edits, ObjectGraph before, string
     }
 
     // A signature has the names of its types, and an aggregate also has the names of its functions.
-    private TableInfo WithSignatures(TableInfo user)
+    private TableDescriptor WithSignatures(TableDescriptor user)
     {
         var stored = user.Spec.Routines;
         var next = StoredRoutines.In(user.Spec).Zip(stored, (routine, spec) =>

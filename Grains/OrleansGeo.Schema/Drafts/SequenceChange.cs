@@ -15,7 +15,7 @@ internal abstract record SequenceChange
     public sealed record SetOptions(TableRef Table, ColumnSpec Planned, ColumnSpec Counter) : SequenceChange(Table);
 
     /// <summary>Lets a new sequence continue after the last value of the column at a position of a table.</summary>
-    public sealed record Continue(TableRef Table, TableInfo Former, int Position) : SequenceChange(Table);
+    public sealed record Continue(TableRef Table, TableDescriptor Former, int Position) : SequenceChange(Table);
 
     /// <summary>Gives it to a column of a table in its database, or to none.</summary>
     public sealed record SetOwner(TableRef Table, (string Table, string Column)? Owner) : SequenceChange(Table);
@@ -27,5 +27,5 @@ internal abstract record SequenceChange
     public sealed record WidenSerial(TableRef Table, ColumnSpec Planned, string Type) : SequenceChange(Table);
 
     /// <summary>Drops it. Only with <paramref name="Cascades"/>, it removes the defaults that use it.</summary>
-    public sealed record Drop(TableInfo Planned, bool Cascades) : SequenceChange(new TableRef(Planned.Database, Planned.Spec.Name));
+    public sealed record Drop(TableDescriptor Planned, bool Cascades) : SequenceChange(new TableRef(Planned.Database, Planned.Spec.Name));
 }

@@ -6,7 +6,8 @@ namespace OrleansGeo.Schema.Drafts;
 internal static class SequenceEdits
 {
     /// <summary>Returns the tables that a change writes, or the error that refuses it.</summary>
-    public static (TableInfo[] Tables, GeoError? Error) Apply(SystemView view, TableInfo sequence, SequenceChange change) => change switch
+    public static (TableDescriptor[] Tables, GeoError? Error) Apply(
+        SystemView view, TableDescriptor sequence, SequenceChange change) => change switch
     {
         SequenceChange.RenameSerial rename => RenameSerial(sequence, rename),
         SequenceChange.WidenSerial widen => WidenSerial(sequence, widen),
@@ -18,7 +19,7 @@ internal static class SequenceEdits
         _ => Drop(ObjectGraph.Of(view, sequence.Database), sequence, ((SequenceChange.Drop)change).Cascades),
     };
 
-    private static (TableInfo[], GeoError?) Drop(ObjectGraph objects, TableInfo sequence, bool cascades)
+    private static (TableDescriptor[], GeoError?) Drop(ObjectGraph objects, TableDescriptor sequence, bool cascades)
     {
         Dependency[] defaults = [.. objects.DependentsOf(ObjectId.Of(sequence))];
         if (defaults is [var first, ..] && !cascades)
@@ -31,29 +32,29 @@ internal static class SequenceEdits
     }
 
     // Returns the tables that declare some defaults and owners, without them.
-    private static IEnumerable<TableInfo> Without(IEnumerable<Dependency> dependencies) => dependencies
+    private static IEnumerable<TableDescriptor> Without(IEnumerable<Dependency> dependencies) => dependencies
         .GroupBy(static one => one.Record.Id).Select(static all => all.Aggregate(HeldTables.WithoutHold(all.First().Record), Without));
 
-    private static TableInfo Without(TableInfo table, Dependency dependency) => dependency.Dependent.Kind == ObjectKind.Default
+    private static TableDescriptor Without(TableDescriptor table, Dependency dependency) => dependency.Dependent.Kind == ObjectKind.Default
         ? ColumnChanges.Apply(table, new TableAlteration.SetDefault(dependency.Column.Name, Datum.Null, null))
         : Owning(table, dependency.Position, sequence: null);
 
-    private static (TableInfo[], GeoError?) RenameSerial(TableInfo table, SequenceChange.RenameSerial rename) =>
+    private static (TableDescriptor[], GeoError?) RenameSerial(TableDescriptor table, SequenceChange.RenameSerial rename) =>
         table.IndexOf(rename.Column) is >= 0 and var position && table.Spec.Columns[position] is { Sequence: not null } column
             ? ([WithColumn(table, position, SerialNames.With(table.Spec, column, rename.Name))], null)
             : ([], Successors.Changed);
 
-    private static (TableInfo[], GeoError?) WidenSerial(TableInfo table, SequenceChange.WidenSerial widen) =>
+    private static (TableDescriptor[], GeoError?) WidenSerial(TableDescriptor table, SequenceChange.WidenSerial widen) =>
         table.Spec.Columns.IndexOf(widen.Planned) is >= 0 and var position
         && ColumnDefinitions.Check(widen.Planned with { SequenceType = widen.Type }, out var column) is null
             ? ([WithColumn(table, position, column)], null)
             : ([], Successors.Changed);
 
-    private static TableInfo WithOptions(TableInfo sequence, ColumnSpec counter) =>
+    private static TableDescriptor WithOptions(TableDescriptor sequence, ColumnSpec counter) =>
         WithColumn(sequence, 0, counter with { SequenceGeneration = counter.SequenceGeneration + 1 });
 
     // The sequence gets a new version too, so that two transactions cannot each give it an owner.
-    private static (TableInfo[], GeoError?) WithOwner(SystemView view, TableInfo sequence, (string Table, string Column)? owner)
+    private static (TableDescriptor[], GeoError?) WithOwner(SystemView view, TableDescriptor sequence, (string Table, string Column)? owner)
     {
         var objects = ObjectGraph.Of(view, sequence.Database);
         var tables = Without(objects.OwnersOf(ObjectId.Of(sequence))).ToList();
@@ -73,9 +74,9 @@ internal static class SequenceEdits
         return ([.. tables, IndexSteps.Newer(sequence)], null);
     }
 
-    private static TableInfo Owning(TableInfo table, int position, long? sequence) =>
+    private static TableDescriptor Owning(TableDescriptor table, int position, long? sequence) =>
         WithColumn(table, position, table.Spec.Columns[position] with { OwnedSequence = sequence });
 
-    private static TableInfo WithColumn(TableInfo table, int position, ColumnSpec column) =>
+    private static TableDescriptor WithColumn(TableDescriptor table, int position, ColumnSpec column) =>
         IndexSteps.Newer(table) with { Spec = table.Spec with { Columns = table.Spec.Columns.SetItem(position, column) } };
 }

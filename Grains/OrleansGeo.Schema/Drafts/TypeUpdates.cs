@@ -36,7 +36,7 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
         return null;
     }
 
-    private GeoError? Update(TableInfo record)
+    private GeoError? Update(TableDescriptor record)
     {
         var copies = new TypeCopies(Objects.FindRecord);
         var (changes, steps) = (copies.ChangesOf(record), new List<TableEdit>());

@@ -108,7 +108,7 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
     }
 
     // The batches run in parallel, because each may wait for a quorum in other regions.
-    private async Task<bool> RemoveAsync(TableInfo table, List<Key> rows)
+    private async Task<bool> RemoveAsync(TableDescriptor table, List<Key> rows)
     {
         var ends = await Task.WhenAll(rows.Chunk(RowRemoval.BatchRows).Select(some => removal.RemoveExpiredAsync(NewScope(), table, some)));
         return Array.TrueForAll(ends, static end => end.Error is null);

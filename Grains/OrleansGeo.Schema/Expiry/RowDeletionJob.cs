@@ -57,7 +57,7 @@ internal sealed class RowDeletionJob(
         return step;
     }
 
-    private static ScanRequest ScanOf(TableInfo table, RowSelection rows) =>
+    private static ScanRequest ScanOf(TableDescriptor table, RowSelection rows) =>
         new(rows.Prefix, null, null, rows.Where, false, PageRows, null) { Columns = table.Spec.PrimaryKey };
 
     private static GeoError? Check(RowSelection rows) => (HasFilter: !rows.Prefix.IsEmpty || !rows.Where.IsEmpty, rows.AllRows) switch
@@ -69,11 +69,12 @@ internal sealed class RowDeletionJob(
         _ => null,
     };
 
-    private GeoError? Check(TableInfo table, RowSelection rows) => table.HasTriggersFor(TriggerEvent.Delete)
+    private GeoError? Check(TableDescriptor table, RowSelection rows) => table.HasTriggersFor(TriggerEvent.Delete)
         ? TriggerErrors.Unsupported(table, "would fire for many rows")
         : TryPlan(table, rows, out _, out _);
 
-    private GeoError? TryPlan(TableInfo table, RowSelection rows, out ScanPageBuilder page, out KeySpan span) => ScanPageBuilder.TryPlan(
+    private GeoError? TryPlan(
+        TableDescriptor table, RowSelection rows, out ScanPageBuilder page, out KeySpan span) => ScanPageBuilder.TryPlan(
         table, new(table.Database, table.Spec.Name), ScanOf(table, rows), core.Host, out page, out span, out _);
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, RowSelection rows, string id)
@@ -102,7 +103,7 @@ internal sealed class RowDeletionJob(
         })]), null);
     }
 
-    private string? FindObstacle(TableInfo? table, RowDeletionState state) =>
+    private string? FindObstacle(TableDescriptor? table, RowDeletionState state) =>
         core.View.TableOf(state.TableId)?.Info.Successor > 0 ? "the table was rewritten or truncated; begin the deletion again"
         : table is null ? "the table was dropped"
         : !state.Rows.Where.IsEmpty
@@ -112,7 +113,7 @@ internal sealed class RowDeletionJob(
         : null;
 
     private async Task<JobStep> DeleteAsync(
-        RequestState scope, OperationRecord operation, JobState job, TableInfo table, RowDeletionState state)
+        RequestState scope, OperationRecord operation, JobState job, TableDescriptor table, RowDeletionState state)
     {
         scope.AddTable(table);
         scope.Schema.IsReliedOn = true;
@@ -151,7 +152,7 @@ internal sealed class RowDeletionJob(
 
     // Returns the key at which to continue.
     private async Task<(int Deleted, Key Next, GeoError? Error)> DeletePageAsync(
-        RequestState scope, OperationRecord operation, TableInfo table, RowSelection rows, KeySpan span, JobThrottle throttle)
+        RequestState scope, OperationRecord operation, TableDescriptor table, RowSelection rows, KeySpan span, JobThrottle throttle)
     {
         TryPlan(table, rows, out var page, out _);
         page.IsTimeUp = () => throttle.IsOver;

@@ -21,7 +21,7 @@ internal readonly record struct Planned(RequestWork? Work, GeoError? Error = nul
 internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads pins, LastKnownRows known, TableScans scans)
 {
     public async Task<Planned> ReadAsync(
-        RequestState scope, ExplainedRanges ranges, TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
+        RequestState scope, ExplainedRanges ranges, TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound)
     {
         var rows = new RowLocations[keys.Length];
         for (var i = 0; i < rows.Length; i++)
@@ -51,7 +51,8 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
     }
 
     /// <summary>Plans the first page, or the page of a token. Further ranges are read one by one while the page is not full.</summary>
-    public async Task<Planned> ScanAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, ScanRequest scan, ReadBound bound)
+    public async Task<Planned> ScanAsync(
+        RequestState scope, ExplainedRanges ranges, TableDescriptor table, ScanRequest scan, ReadBound bound)
     {
         var name = new TableRef(table.Database, table.Spec.Name);
         if (ScanPageBuilder.TryPlan(
@@ -99,7 +100,7 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
     }
 
     // Returns the keys of the rows on a page of an index scan, as nearby replicas know them.
-    private async Task<Key[]> KnownAsync(RequestState scope, TableInfo table, TableRef name, ScanRequest scan)
+    private async Task<Key[]> KnownAsync(RequestState scope, TableDescriptor table, TableRef name, ScanRequest scan)
     {
         var regions = RowLayout.Of(table).Regions;
         ImmutableArray<string> columns = regions is null ? table.Spec.PrimaryKey : table.Spec.PrimaryKey.Add(regions.Name);

@@ -14,7 +14,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
 
     /// <summary>Plans one write; with <paramref name="isNew"/>, as if no row had its key.</summary>
     public async Task<Planned> WriteAsync(
-        RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, bool isNew)
+        RequestState scope, ExplainedRanges ranges, TableDescriptor table, RowWrite write, bool isNamed, bool isNew)
     {
         var planned = await PlanAsync(scope, ranges, table, write, isNamed, isNew ? null : LastKnownRows.Bound);
         if (planned.LacksRow && !isNew)
@@ -27,7 +27,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
 
     /// <summary>Plans a transaction whose tables all exist.</summary>
     public async Task<Planned> TransactAsync(
-        RequestState scope, ExplainedRanges ranges, TransactionRequest request, Dictionary<string, TableInfo> tables, bool isNamed)
+        RequestState scope, ExplainedRanges ranges, TransactionRequest request, Dictionary<string, TableDescriptor> tables, bool isNamed)
     {
         var planned = await PlanAsync(scope, ranges, request, tables, isNamed, LastKnownRows.Bound);
         if (planned.LacksRow)
@@ -48,7 +48,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         };
 
     private async Task<Planned> PlanAsync(
-        RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, ReadBound.Bounded? age)
+        RequestState scope, ExplainedRanges ranges, TableDescriptor table, RowWrite write, bool isNamed, ReadBound.Bounded? age)
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow)
         {
@@ -98,7 +98,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
     }
 
     private async Task<Planned> PlanAsync(
-        RequestState scope, ExplainedRanges ranges, TransactionRequest request, Dictionary<string, TableInfo> tables, bool isNamed,
+        RequestState scope, ExplainedRanges ranges, TransactionRequest request, Dictionary<string, TableDescriptor> tables, bool isNamed,
         ReadBound.Bounded age)
     {
         if (PlannedRequest.IsFor(request, tables))

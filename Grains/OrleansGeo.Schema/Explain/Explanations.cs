@@ -43,17 +43,17 @@ internal sealed class Explanations(
             Describe(request), (self.Name, self.Region), ranges.Rtts, ranges.All, planned.Obstacle ?? (isStale ? null : ranges.Loss)));
     }
 
-    private Task<Planned> ReadAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, ExplainRequest.Read read) =>
+    private Task<Planned> ReadAsync(RequestState scope, ExplainedRanges ranges, TableDescriptor table, ExplainRequest.Read read) =>
         ranges.PlanAsync(
             core.Homes.OfRead(table, read.Keys, read.Bound), from => reads.ReadAsync(scope, from, table, read.Keys, read.Bound));
 
-    private Task<Planned> ScanAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, ExplainRequest.Scan scan) =>
+    private Task<Planned> ScanAsync(RequestState scope, ExplainedRanges ranges, TableDescriptor table, ExplainRequest.Scan scan) =>
         ranges.PlanAsync(
             core.Homes.OfScan(table, scan.Query, scan.Bound), from => reads.ScanAsync(scope, from, table, scan.Query, scan.Bound));
 
     // A forwarded write always has a name.
     private Task<Planned> TransactAsync(
-        RequestState scope, ExplainedRanges ranges, Dictionary<string, TableInfo> tables, TransactionRequest request, bool isNamed)
+        RequestState scope, ExplainedRanges ranges, Dictionary<string, TableDescriptor> tables, TransactionRequest request, bool isNamed)
     {
         var complete = GeneratedDefaults.WithExamples(request, tables, core.Host.WallTime);
         var home = core.Homes.OfTransaction(complete, tables);
@@ -62,7 +62,8 @@ internal sealed class Explanations(
             isNamed, ranges.PlanAsync(home, from => writes.TransactAsync(scope, from, complete, tables, isNamed || home is not null)));
     }
 
-    private Task<Planned> WriteAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, bool isNew)
+    private Task<Planned> WriteAsync(
+        RequestState scope, ExplainedRanges ranges, TableDescriptor table, RowWrite write, bool isNamed, bool isNew)
     {
         var complete = RowLayout.Of(table).Defaults.WithExamples(write, core.Host.WallTime);
         var home = core.Homes.OfWrite(table, complete);
@@ -72,7 +73,8 @@ internal sealed class Explanations(
     }
 
     private async Task<Planned> AfterDefaultsAsync(
-        RequestState scope, ExplainedRanges ranges, IEnumerable<(TableInfo Table, RowWrite Write)> rows, bool isNamed, Task<Planned> rest)
+        RequestState scope, ExplainedRanges ranges, IEnumerable<(TableDescriptor Table, RowWrite Write)> rows, bool isNamed,
+        Task<Planned> rest)
     {
         var planned = await rest;
         return planned.Work is not { } work ? planned : planned with
@@ -84,7 +86,7 @@ internal sealed class Explanations(
 
     // Each write is a request of its own, and all run at once.
     private async Task<Planned> WriteAsync(
-        RequestState scope, ExplainedRanges ranges, TableInfo table, ImmutableArray<RowWrite> all, bool isNamed)
+        RequestState scope, ExplainedRanges ranges, TableDescriptor table, ImmutableArray<RowWrite> all, bool isNamed)
     {
         var planned = await Task.WhenAll(all.Select(write => WriteAsync(scope, ranges, table, write, isNamed, isNew: false)));
         return Array.Find(planned, static one => one.Work is null) is { Error: { } error }
@@ -94,14 +96,15 @@ internal sealed class Explanations(
                 planned.Select(static one => one.Obstacle).FirstOrDefault(static obstacle => obstacle is not null));
     }
 
-    private async Task<(Dictionary<string, TableInfo>? Tables, GeoError? Error)> TablesAsync(RequestState scope, ExplainRequest request)
+    private async Task<(Dictionary<string, TableDescriptor>? Tables, GeoError? Error)> TablesAsync(
+        RequestState scope, ExplainRequest request)
     {
         if (Check(request) is { } malformed)
         {
             return (null, malformed);
         }
 
-        var tables = new Dictionary<string, TableInfo>(StringComparer.Ordinal);
+        var tables = new Dictionary<string, TableDescriptor>(StringComparer.Ordinal);
         foreach (var name in TablesOf(request))
         {
             var (table, error) = await catalog.TableAsync(scope, name);

@@ -42,7 +42,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     }
 
     // No feed has the rows of a table that was being restored, or of a temporary one.
-    private bool HasFeed(TableInfo table) =>
+    private bool HasFeed(TableDescriptor table) =>
         HasDatabase(table.Database) && table.Spec.Kind == RecordKind.Table && !UnfinishedTables.IsUnlisted(table.Spec.Name);
 
     private bool HasDatabase(string name) => core.View.DatabaseOrDropped(name) is not null;
@@ -81,11 +81,11 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         }
     }
 
-    private async Task<bool> IsClosedAsync(RequestState scope, TableInfo table) =>
+    private async Task<bool> IsClosedAsync(RequestState scope, TableDescriptor table) =>
         PlantedBug.Is(FormerTables.BugForgetsPurged) || await new FormerTables(core).CloseAsync(scope, [table]) is null;
 
     // The first answer proves that a range admits no new requests. Only the second covers the requests that it had admitted before.
-    private async Task<bool> IsFinishedAsync(RequestState scope, TableInfo table) =>
+    private async Task<bool> IsFinishedAsync(RequestState scope, TableDescriptor table) =>
         await fences.EnforceAsync(scope, table, RangeDescriptor.DroppedSchema) is null
         && await fences.EnforceAsync(scope, table, RangeDescriptor.DroppedSchema) is null;
 

@@ -13,7 +13,7 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
     public const string BugHidesWaits = "jobs.hide-their-waits";
 
     /// <summary>Returns the obstacle for a table that jobs are changing.</summary>
-    public async ValueTask<TableObstacle> FindAsync(RequestState scope, TableInfo table)
+    public async ValueTask<TableObstacle> FindAsync(RequestState scope, TableDescriptor table)
     {
         var obstacle = new TableObstacle(table.Id, Lock: null);
         if (PlantedBug.Is(BugHidesWaits))
@@ -69,7 +69,7 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
     }
 
     /// <summary>True if the jobs of a table cannot continue before an open transaction has ended.</summary>
-    public async Task<bool> IsHeldUpAsync(RequestState scope, TableInfo table)
+    public async Task<bool> IsHeldUpAsync(RequestState scope, TableDescriptor table)
     {
         var needs = NeedsOf(core.View, table);
         return table.Hold is { IsClosed: true } || needs.UnlockedTables.Any(id => core.View.TableOf(id)?.Info.Hold is { IsClosed: true })
@@ -77,16 +77,16 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
     }
 
     /// <summary>Returns the table that an operation changes; null if it has ended, or if it changes no single table.</summary>
-    public TableInfo? TableOf(string operation) =>
+    public TableDescriptor? TableOf(string operation) =>
         core.View.Operations.GetValueOrDefault(operation) is { HasEnded: false, Table: { } name } running
             ? core.View.FindTable(new(running.Database, name))?.Info
             : null;
 
-    private static Needs NeedsOf(SystemView view, TableInfo table)
+    private static Needs NeedsOf(SystemView view, TableDescriptor table)
     {
         var changesIndex = table.IndexStates.Any(static index => index.Phase != IndexPhase.Ready);
         var writesRows = table.Becomes is not null;
-        var parents = new List<TableInfo>();
+        var parents = new List<TableDescriptor>();
         foreach (var operation in view.Operations.Values.Where(static one => one is { HasEnded: false, Job: not null }))
         {
             if (NewConstraint.Of(view, table, operation.Id) is { } constraint)
@@ -107,7 +107,7 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
 
     private bool IsOfWaiter(RowLock one) => one.Owner == waiter?.Owner;
 
-    private bool IsWaiterInTheWay(TableInfo table, Needs needs) => waiter is not null
+    private bool IsWaiterInTheWay(TableDescriptor table, Needs needs) => waiter is not null
         && (needs.Fences.Any(fence => waiter.Tables?.Find(fence.Table)?.VersionInRequests < fence.Fence)
             || (needs.LocksRows && waiter.Locks.All.Any(one => table.HomeOf(TableKeys.TableOf(one.Key.Span)) is not null)));
 

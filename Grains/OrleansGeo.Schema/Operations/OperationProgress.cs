@@ -146,7 +146,7 @@ internal sealed class OperationProgress(GatewayServices core)
         return ranges;
     }
 
-    private string? PendingChange(TableInfo table) =>
+    private string? PendingChange(TableDescriptor table) =>
         core.View.Dropped.ContainsKey(table.Id) ? null
         : table.Becomes is not null ? $"moving the rows of {table.Spec.Name} to one region"
         : FormerRegionRule.IsInUse(table) || (table.Partitions.Length > 1
@@ -155,7 +155,7 @@ internal sealed class OperationProgress(GatewayServices core)
             ? $"waiting until every node looks for rows of {table.Spec.Name} in all regions"
         : null;
 
-    private IEnumerable<(RangeDescriptor Range, TableInfo Table)> RangesOf(OperationRecord operation)
+    private IEnumerable<(RangeDescriptor Range, TableDescriptor Table)> RangesOf(OperationRecord operation)
     {
         foreach (var (_, range) in core.View.RangesByStart)
         {

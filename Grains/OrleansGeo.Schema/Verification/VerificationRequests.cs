@@ -35,7 +35,7 @@ internal sealed class VerificationRequests(GatewayServices core, CatalogReader c
                 GeoErrorKind.Invalid, "bad-page", "the token is not the value of next in an earlier verification", "resume"));
         }
 
-        TableInfo? table = null;
+        TableDescriptor? table = null;
         if (request.Table is { } name)
         {
             var (record, error) = await catalog.TableToDescribeAsync(scope, name, ReadBound.Strong);

@@ -54,7 +54,8 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         : !_isTaken || PlantedBug.Is(BugRenews);
 
     /// <summary>Returns the partitions of some tables that can be read at a timestamp, or at a later one, without newer versions.</summary>
-    public static IEnumerable<long> PinnableOf(SystemView view, ImmutableArray<TableInfo> tables, SnapshotTimestamp timestamp) => tables
+    public static IEnumerable<long> PinnableOf(SystemView view, ImmutableArray<TableDescriptor> tables, SnapshotTimestamp timestamp) =>
+        tables
         .Where(table => view.TableOf(table.Id)?.PlacedSince <= timestamp.At || PlantedBug.Is(BugPinsChangedTable))
         .SelectMany(static table => table.Partitions).Select(static one => one.Id).Where(timestamp.Partitions.Contains);
 
@@ -121,7 +122,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// True if one of some tables is newer than an exported snapshot, or if a table of that snapshot was dropped. The system tables show
     /// the present, so a dump would then lack the rows that have moved between such tables.
     /// </summary>
-    public bool HasOtherTables(TableInfo[] tables) => IsExported && _timestamp is { Partitions: var known }
+    public bool HasOtherTables(TableDescriptor[] tables) => IsExported && _timestamp is { Partitions: var known }
         && (Array.Exists(tables, table => !table.Partitions.All(one => known.Contains(one.Id)))
             || sql.Core.View.Dropped.Values.Any(dropped => dropped.Info.Partitions.Any(one => known.Contains(one.Id))));
 
@@ -155,7 +156,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     }
 
     /// <summary>True if the block has created, rewritten or truncated a table. It then has only rows that the block must see.</summary>
-    public bool ReadsNewest(TableInfo table) =>
+    public bool ReadsNewest(TableDescriptor table) =>
         block.State.Truncated.Contains(table.Id) || (block.Draft is { } draft && draft.Has(table.Id) && draft.IsNew(table.Id));
 
     /// <summary>Returns one timestamp at which a query that has just run reads the same rows again.</summary>
@@ -267,7 +268,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     }
 
     // The indexes of a draft do not yet say since when they have their entries.
-    private HlcTimestamp CompleteFrom(TableInfo table) => HlcTimestamp.Later(
+    private HlcTimestamp CompleteFrom(TableDescriptor table) => HlcTimestamp.Later(
         table.FilledAt,
         block.Draft is { } draft && !draft.IndexesAddedTo(table.Id).IsEmpty ? draft.SettledAt : HlcTimestamp.Zero);
 

@@ -21,7 +21,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     private readonly TableWait _wait = new(sql.Core, block.Holder);
 
     /// <summary>Returns the tables that a LOCK TABLE names, with all changes that have returned on any node.</summary>
-    public static async Task<TableInfo[]> FindAsync(
+    public static async Task<TableDescriptor[]> FindAsync(
         GatewayServices core, RequestState scope, ExecuteSql request, SessionStatement.LockTable statement)
     {
         StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, request.Database));
@@ -29,7 +29,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     }
 
     /// <summary>Returns the table with a name in a LOCK TABLE, or the tables of that view.</summary>
-    public static List<TableInfo> TablesOf(TableSyntax name, StoreCatalog catalog)
+    public static List<TableDescriptor> TablesOf(TableSyntax name, StoreCatalog catalog)
     {
         var tables = StoredViews.TablesOf(StoreCatalog.InfoOf(TableResolution.FindTableOrView(name, catalog)), catalog).ToList();
         if (tables.Count == 0)
@@ -117,7 +117,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     public async Task AwaitOpenAsync() =>
         StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
 
-    private static IEnumerable<TableInfo> TablesOf(SessionStatement.LockTable statement, StoreCatalog catalog) =>
+    private static IEnumerable<TableDescriptor> TablesOf(SessionStatement.LockTable statement, StoreCatalog catalog) =>
         statement.Tables.SelectMany(name => TablesOf(TableResolution.InSchema(name, catalog), catalog)).DistinctBy(static one => one.Id);
 
     // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.

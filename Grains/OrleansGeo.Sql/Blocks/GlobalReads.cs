@@ -128,7 +128,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
     }
 
     // A newer index has no entries of the rows that were deleted before its build, so a check of its spans would miss them.
-    private static bool Fits(TableInfo table, SqlRemoteState remote) =>
+    private static bool Fits(TableDescriptor table, SqlRemoteState remote) =>
         table is { Spec: { Locality: TableLocality.Global, Expiry: null }, Hold: null } && !(table.FilledAt > remote.ReadAt)
         && (table.IndexStates.All(index => index.ReadableFrom <= remote.ReadAt) || PlantedBug.Is(BugTrustsNewIndex))
         && (!remote.WrittenTables.Contains(table.Id) || PlantedBug.Is(BugMissesWrites));

@@ -29,7 +29,7 @@ internal sealed class NewKeys(OpenReads reads, TransactionState state, Transacti
 
     /// <summary>True if the snapshot has another row with one of the new keys of a table.</summary>
     /// <exception cref="StoreFailedException">The keys could not be read.</exception>
-    public async ValueTask<bool> IsAnyInSnapshotAsync(RequestState scope, TableInfo table)
+    public async ValueTask<bool> IsAnyInSnapshotAsync(RequestState scope, TableDescriptor table)
     {
         if (!_uncheckedByTable.TryGetValue(table.Id, out var all))
         {

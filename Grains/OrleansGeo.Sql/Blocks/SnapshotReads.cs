@@ -63,18 +63,19 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
         }
     }
 
-    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => _reads.FindsStoredRows(table, isOnlyCall);
+    public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => _reads.FindsStoredRows(table, isOnlyCall);
 
     public async ValueTask<FoundValue?> FindAsync(RowSearch search) =>
         await CallAsync(search.Table, () => _reads.FindAsync(search).AsTask());
 
-    public Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
+    public Task<ImmutableArray<VersionedRow>> ReadAsync(
+        TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
         CallAsync(table, () => _reads.ReadAsync(table, keys, isOnlyCall));
 
-    public Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches) =>
+    public Task<FoundValue?[]> FindAllAsync(TableDescriptor table, List<RowSearch> searches) =>
         CallAsync(table, () => _reads.FindAllAsync(table, searches));
 
-    public Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall) =>
+    public Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall) =>
         CallAsync(table, () => _reads.ScanAsync(table, scans, isOnlyCall));
 
     public Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall) =>
@@ -86,14 +87,14 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
         return true;
     });
 
-    private static StoreFailedException Lost(TableInfo table, string change, HlcTimestamp? version)
+    private static StoreFailedException Lost(TableDescriptor table, string change, HlcTimestamp? version)
     {
         var facts = ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.Table, table.Spec.Name);
         var error = SqlErrors.SerializationFailure($"could not serialize access due to concurrent {change}", facts);
         return new(ConflictHints.WithWriter(error, version));
     }
 
-    private void RequireSeen(TableInfo table, HlcTimestamp? version)
+    private void RequireSeen(TableDescriptor table, HlcTimestamp? version)
     {
         if (version > _queries.ReadAt && !snapshot.ReadsNewest(table) && !PlantedBug.Is(BugLastUpdaterWins))
         {
@@ -101,7 +102,7 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
         }
     }
 
-    private async Task<T> CallAsync<T>(TableInfo table, Func<Task<T>> call)
+    private async Task<T> CallAsync<T>(TableDescriptor table, Func<Task<T>> call)
     {
         _queries.Writes = state.Writes;
         try
@@ -123,7 +124,7 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
     // As in PostgreSQL, a conflict with a row that the snapshot does not show is an error.
     private sealed class ArbiterReads(SnapshotReads snapshot, IStoreReads newest) : IStoreReads
     {
-        public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => newest.FindsStoredRows(table, isOnlyCall);
+        public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => newest.FindsStoredRows(table, isOnlyCall);
 
         public async ValueTask<FoundValue?> FindAsync(RowSearch search)
         {
@@ -133,21 +134,21 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
         }
 
         public async Task<ImmutableArray<VersionedRow>> ReadAsync(
-            TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
+            TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
         {
             var rows = await newest.ReadAsync(table, keys, isOnlyCall);
             RequireSeen(table, rows);
             return rows;
         }
 
-        public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+        public async Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
         {
             var pages = await newest.ScanAsync(table, scans, isOnlyCall);
             RequireSeen(table, pages.SelectMany(static page => page.Rows));
             return pages;
         }
 
-        private void RequireSeen(TableInfo table, IEnumerable<VersionedRow> rows) =>
+        private void RequireSeen(TableDescriptor table, IEnumerable<VersionedRow> rows) =>
             snapshot.RequireSeen(table, rows.Max(static row => (HlcTimestamp?)row.Version));
     }
 }

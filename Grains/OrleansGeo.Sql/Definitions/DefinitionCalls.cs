@@ -23,7 +23,8 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
     public TreeEvaluation Evaluation => new(run.Prepared.Context, AnswerAsync);
 
     /// <summary>Returns the functions that the checks and generated columns of a table call.</summary>
-    public static IEnumerable<SqlRoutine> FunctionsOf(TableInfo table, StoreCatalog catalog) => !RowLayout.Of(table).HasCallingRules ? []
+    public static IEnumerable<SqlRoutine> FunctionsOf(TableDescriptor table, StoreCatalog catalog) =>
+        !RowLayout.Of(table).HasCallingRules ? []
         : RowLayout.Of(table).Constraints.Calling!.Calls.Select(call => catalog.FindRoutine(call.Link)).OfType<SqlRoutine>();
 
     private async ValueTask<SqlValue> AnswerAsync(LinkedCall call, SqlValue[] arguments)
@@ -47,7 +48,7 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
         return SqlValue.Int64(_numbers[call.Link].Dequeue());
     }
 
-    private async Task<long[]> TakeAsync(TableInfo sequence, int column)
+    private async Task<long[]> TakeAsync(TableDescriptor sequence, int column)
     {
         StepErrors.Require(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, sequence));
         return await new StatementSequences(run, transaction).NextAsync(sequence, column, rows);

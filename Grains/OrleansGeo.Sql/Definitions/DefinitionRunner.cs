@@ -112,7 +112,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         return await RunAsync(request with { IdempotencyKey = key }, statement);
     }
 
-    private TableInfo? HeldTableOf(DefinitionPlan plan) => plan.Steps
+    private TableDescriptor? HeldTableOf(DefinitionPlan plan) => plan.Steps
         .Select(step => step.Table is { } table ? sql.Core.View.FindTable(table)?.Info : null)
         .FirstOrDefault(static table => table?.Hold is not null);
 }

@@ -13,7 +13,7 @@ namespace OrleansGeo.Sql;
 /// <param name="changed">The tables that the statement changes.</param>
 /// <param name="connection">The connection of the statement, or null.</param>
 internal sealed class DraftCalls(
-    SqlServices sql, CatalogDraft draft, ImmutableSortedDictionary<long, TableInfo> before, IEnumerable<TableInfo> changed,
+    SqlServices sql, CatalogDraft draft, ImmutableSortedDictionary<long, TableDescriptor> before, IEnumerable<TableDescriptor> changed,
     SqlConnection? connection)
 {
     /// <inheritdoc cref="DraftEvaluator"/>
@@ -39,7 +39,7 @@ internal sealed class DraftCalls(
         return error ?? CheckUnwritten(writes, draft.Transaction.Writes);
     }
 
-    private void Use(ImmutableSortedDictionary<long, TableInfo> definitions)
+    private void Use(ImmutableSortedDictionary<long, TableDescriptor> definitions)
     {
         draft.Transaction.Definitions = definitions;
         draft.UpdateTransaction();
@@ -57,6 +57,6 @@ internal sealed class DraftCalls(
             SqlStates.ObjectInUse,
             $"a function cannot write to the table \"{DroppedTables.PlainName(written.Spec.Name)}\" while its calling statement alters it");
 
-        bool IsWritten(TableInfo table) => IndexSpans.Rows(table, null).Any(span => !earlier.In(span).SequenceEqual(now.In(span)));
+        bool IsWritten(TableDescriptor table) => IndexSpans.Rows(table, null).Any(span => !earlier.In(span).SequenceEqual(now.In(span)));
     }
 }

@@ -35,7 +35,7 @@ internal static class DraftPlacement
         }
     }
 
-    private static TableReplacement.Rewrite RewriteOf(TableInfo table, TableMove move, DatabaseSpec database, int offset)
+    private static TableReplacement.Rewrite RewriteOf(TableDescriptor table, TableMove move, DatabaseSpec database, int offset)
     {
         // The rewrite takes its own ids.
         var unusedId = 0L;

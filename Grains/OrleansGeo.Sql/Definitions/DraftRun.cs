@@ -27,7 +27,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     public bool IsLastStatement { get; init; }
 
     /// <summary>Returns the tables whose key a draft has dropped, and whose rows are still stored by it.</summary>
-    public static IEnumerable<TableInfo> WithDroppedKeys(CatalogDraft draft) => draft.Transaction.Definitions.Values.Where(table =>
+    public static IEnumerable<TableDescriptor> WithDroppedKeys(CatalogDraft draft) => draft.Transaction.Definitions.Values.Where(table =>
         PrimaryKeys.IsDropped(table.Spec) && !DroppedTables.IsKeptName(table.Spec.Name)
         && !(draft.HoldOf(table.Lineage is { } line && draft.IsNew(table.Id) ? line.Predecessor : table.Id)?.Before is { } before
             && PrimaryKeys.IsDropped(before.Spec)));

@@ -132,6 +132,6 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     }
 
     // Nodes keep cached values of a sequence until it has another counter. An owned sequence is restarted by DDL.
-    private bool NeedsNewCounter(TableInfo table) => table.Spec.Columns.Index().Any(one => one.Item.OwnedSequence is not null
+    private bool NeedsNewCounter(TableDescriptor table) => table.Spec.Columns.Index().Any(one => one.Item.OwnedSequence is not null
         || (one.Item.Sequence is not null && new SequenceCounter(sql.Core, table, one.Index).Block > 1));
 }

@@ -11,7 +11,7 @@ internal static class PendingDefinitions
 {
     /// <summary>Refuses a change of tables whose writes wait for checks.</summary>
     /// <exception cref="SqlException">One of the tables has such writes.</exception>
-    public static void RequireNone(DeferredChecks deferred, IEnumerable<TableInfo> tables)
+    public static void RequireNone(DeferredChecks deferred, IEnumerable<TableDescriptor> tables)
     {
         if (tables.FirstOrDefault(table => deferred.Pending.Exists(one => one.AreCausedBy(table.Id))) is { } busy)
         {
@@ -28,7 +28,7 @@ internal static class PendingDefinitions
             return deferred;
         }
 
-        RequireNone(deferred, plan.Steps.Where(static step => !KeepsRows(step)).Select(TableOf).OfType<TableInfo>());
+        RequireNone(deferred, plan.Steps.Where(static step => !KeepsRows(step)).Select(TableOf).OfType<TableDescriptor>());
         var names = plan.DroppedKeys.ToDictionary(
             key => new ForeignKeyName(before.TableOf(key.Table)!.Info.Identity, key.Name), static _ => default(string));
         foreach (var step in plan.Steps)
@@ -43,7 +43,7 @@ internal static class PendingDefinitions
         return names.Aggregate(kept, static (all, one) => all.WithModeMoved(one.Key, one.Value))
             .WithPending([.. deferred.Pending.Select(one => Follow(one, names, before, edits)).OfType<PendingChecks>()]);
 
-        TableInfo? TableOf(DefinitionStep step) => step.Table is { } name ? before.FindTable(name)?.Info : null;
+        TableDescriptor? TableOf(DefinitionStep step) => step.Table is { } name ? before.FindTable(name)?.Info : null;
     }
 
     // Returns null if one of the tables is dropped, so that no child can lack its parent.
@@ -81,14 +81,14 @@ internal static class PendingDefinitions
             or DefinitionChange;
 
     // A table names its successor only once that is published.
-    private static TableInfo? NewestOf(CatalogEdits edits, TableInfo table) => !edits.Changed.ContainsKey(table.Id) ? table
+    private static TableDescriptor? NewestOf(CatalogEdits edits, TableDescriptor table) => !edits.Changed.ContainsKey(table.Id) ? table
         : edits.Changed.Values.FirstOrDefault(one => one.Identity == table.Identity && !DroppedTables.IsKeptName(one.Spec.Name));
 
     private static IEnumerable<SqlType> TypesOf(ForeignKey key) =>
         key.Columns.Select(position => RowLayout.Of(key.Child).Types[position].Sql)
             .Concat(key.ParentColumns.Select(position => RowLayout.Of(key.Parent.Table).Types[position].Sql));
 
-    private static SqlException Refusal(TableInfo table) => new(
+    private static SqlException Refusal(TableDescriptor table) => new(
         SqlStates.ObjectInUse,
         $"table \"{QualifiedNames.LocalOf(table.Spec.Name)}\" has pending checks of foreign keys; "
         + "run SET CONSTRAINTS ALL IMMEDIATE before this change");

@@ -13,7 +13,7 @@ namespace OrleansGeo.Sql;
 internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, SystemView View)
 {
     /// <summary>Returns a table of the database by its stored name, or null.</summary>
-    public TableInfo? FindTable(string name) =>
+    public TableDescriptor? FindTable(string name) =>
         View.Tables.TryGetValue((Database!.Spec.Name, name), out var table) ? HeldTables.WithoutHold(table.Info) : null;
 }
 

@@ -90,7 +90,7 @@ internal static class PlanJson
         }
     }
 
-    private static void WritePlace(Utf8JsonWriter json, TableInfo table, TablePartition[] partitions)
+    private static void WritePlace(Utf8JsonWriter json, TableDescriptor table, TablePartition[] partitions)
     {
         var locality = table.Spec.Locality;
         json.WriteString("Relation Name", table.Spec.Name);

@@ -36,7 +36,7 @@ internal static class ScanRegions
     };
 
     private static TablePartition[] Matching(
-        TableInfo table, EvaluationContext context, IEnumerable<(int Position, Expression Value)> equal)
+        TableDescriptor table, EvaluationContext context, IEnumerable<(int Position, Expression Value)> equal)
     {
         var (layout, known) = (RowLayout.Of(table), new Dictionary<int, Datum>());
         if (layout.Regions is not { } regions)

@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// <param name="IsByKey">It names single rows, and the commit checks only those.</param>
 /// <param name="LooksUpRows">It reads an index, and then the rows of the entries.</param>
 /// <param name="IsRepeated">It may run once for each batch of other rows.</param>
-internal sealed record PlannedRead(TableInfo Table, Key[] Places, bool IsByKey, bool LooksUpRows, bool IsRepeated)
+internal sealed record PlannedRead(TableDescriptor Table, Key[] Places, bool IsByKey, bool LooksUpRows, bool IsRepeated)
 {
     public bool IsByIndex { get; init; }
 }
@@ -31,7 +31,7 @@ internal sealed class StatementAccess
         Searched = [.. writes.Where(MustSearchAllRegions).SelectMany(static write => PlacesOf(InfoOf(write).Partitions))];
     }
 
-    public ImmutableArray<TableInfo> Tables { get; }
+    public ImmutableArray<TableDescriptor> Tables { get; }
 
     public bool ReadsAtMostOnce { get; }
 
@@ -46,7 +46,7 @@ internal sealed class StatementAccess
         [.. partitions.Where(static one => one.Region.Length > 0)
             .Select(static one => TableKeys.IndexPrefix(one.Id, TableKeys.PrimaryIndex))];
 
-    private static TableInfo InfoOf(WriteNode write) => StoreCatalog.InfoOf(write.Table);
+    private static TableDescriptor InfoOf(WriteNode write) => StoreCatalog.InfoOf(write.Table);
 
     private static IEnumerable<PlanNode> RepeatedInputs(PlanNode node) =>
         node.Subqueries().Where(static query => !query.OuterColumns.IsEmpty).Select(static query => query.Plan)

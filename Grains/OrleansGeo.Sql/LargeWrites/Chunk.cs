@@ -15,7 +15,7 @@ internal sealed class Chunk
     /// <param name="state">Its transaction.</param>
     /// <param name="tables">The private tables in which it is stored.</param>
     /// <param name="postponesOwnReferences">It does not check its <see cref="OwnReferences"/>.</param>
-    public Chunk(PartRun run, TransactionState state, TableInfo[] tables, bool postponesOwnReferences)
+    public Chunk(PartRun run, TransactionState state, TableDescriptor[] tables, bool postponesOwnReferences)
     {
         OwnReferences = [.. tables.SelectMany(table => OwnReferencesOf(state.Draft!.View, table)).Select(ForeignKeyName.Of)];
         _postponed = postponesOwnReferences ? OwnReferences : [];
@@ -26,7 +26,7 @@ internal sealed class Chunk
 
     public TransactionState State { get; }
 
-    public TableInfo[] Tables { get; }
+    public TableDescriptor[] Tables { get; }
 
     public TransactionAccess Transaction { get; }
 
@@ -34,7 +34,7 @@ internal sealed class Chunk
     public ForeignKeyName[] OwnReferences { get; }
 
     /// <summary>Returns the foreign keys from a table to itself that can be tested for all its rows.</summary>
-    public static IEnumerable<ForeignKey> OwnReferencesOf(SystemView view, TableInfo table) => table.Spec.ForeignKeys
+    public static IEnumerable<ForeignKey> OwnReferencesOf(SystemView view, TableDescriptor table) => table.Spec.ForeignKeys
         .Where(key => key.Valid && key.Link!.Parent == table.Id).Select(key => ForeignKey.Of(view, table, key)!);
 
     /// <summary>Executes the actions, and makes all checks that are not postponed.</summary>
@@ -60,7 +60,7 @@ internal sealed class Chunk
     }
 
     /// <summary>Returns the tables that it writes, and that are not among its <see cref="Tables"/>.</summary>
-    public TableInfo[] FindOtherTables(SystemView view) =>
+    public TableDescriptor[] FindOtherTables(SystemView view) =>
     [
         .. State.Tables.All.Where(table => !Array.Exists(Tables, one => one.Id == table.Id) && HasChanged(table, _before))
             .Select(table => view.TableOf(table.Id)!.Info),
@@ -76,7 +76,7 @@ internal sealed class Chunk
         return new(SqlErrors.Duplicate(table, index?.Spec, key, row.Value.Value));
     }
 
-    private bool HasChanged(TableInfo table, WriteBuffer since) =>
+    private bool HasChanged(TableDescriptor table, WriteBuffer since) =>
         (State.Writes.Count, State.Writes.ReplacedHeapBytes) != (since.Count, since.ReplacedHeapBytes)
         && table.Partitions.SelectMany(one => State.Writes.In(TableKeys.Span(one.Id)))
             .Any(write => !ReferenceEquals(write.Value, since.Find(write.Key)));

@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// <param name="write">Stores the rows.</param>
 /// <param name="run">The COPY.</param>
 /// <param name="table">Its table.</param>
-internal sealed class LargeImport(LargeWrite write, PartRun run, TableInfo table)
+internal sealed class LargeImport(LargeWrite write, PartRun run, TableDescriptor table)
 {
     private readonly QueryThread _thread = new(run.Core.Host, isLight: false);
 

@@ -120,7 +120,7 @@ internal sealed class LargeStep(
             return false;
         }
 
-        TableInfo[] open = [.. LargeWrite.TablesWrittenBy(plan).Where(table => block.Draft?.Has(table.Id) != true)];
+        TableDescriptor[] open = [.. LargeWrite.TablesWrittenBy(plan).Where(table => block.Draft?.Has(table.Id) != true)];
         var others = open.Where(table => block.State.Tables.Find(table.Id) is null);
         ImmutableArray<TableFence> fences = [.. others.Select(static table => new TableFence(table.Id, table.SchemaVersion + 1))];
         return Array.TrueForAll(open, table => table.Hold is null && DraftHolds.IsSettled(table, database: null))

@@ -27,7 +27,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     private readonly FrozenReads _reads = new(sql, block);
 
     // By their identities. The query's thread reads them.
-    private readonly SortedDictionary<long, TableInfo> _written = [];
+    private readonly SortedDictionary<long, TableDescriptor> _written = [];
     private HashSet<long> _read = [];
     private PartRun _run = null!;
     private PlainInserts _inserts = null!;
@@ -45,10 +45,10 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     public static HashSet<long> TablesReadBy(PartPlan plan) =>
         [.. plan.Queries[0].Plan.Descendants().OfType<ScanNode>().Select(static scan => StoreCatalog.InfoOf(scan.Table).Id)];
 
-    public static TableInfo[] TablesWrittenBy(PartPlan plan) => [.. plan.Queries[0].WrittenTables.Select(StoreCatalog.InfoOf)];
+    public static TableDescriptor[] TablesWrittenBy(PartPlan plan) => [.. plan.Queries[0].WrittenTables.Select(StoreCatalog.InfoOf)];
 
     /// <summary>Returns the table that gets the changes of one of the plan.</summary>
-    public TableInfo CurrentOf(TableInfo table) => _written.GetValueOrDefault(table.Identity) ?? table;
+    public TableDescriptor CurrentOf(TableDescriptor table) => _written.GetValueOrDefault(table.Identity) ?? table;
 
     /// <summary>Executes the statement, which first uses some <see cref="SqlLargeWrite.Unused"/> values.</summary>
     public async Task<SqlResult> RunAsync(PartPlan admitted, string unused)
@@ -115,7 +115,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     /// <param name="map">Returns their writes.</param>
     /// <param name="apply">Applies some of them to a transaction.</param>
     public async Task InsertAsync<T>(
-        TableInfo table, IReadOnlyList<T> rows, QueryThread thread, Func<IReadOnlyList<T>, StepWrite[]> map,
+        TableDescriptor table, IReadOnlyList<T> rows, QueryThread thread, Func<IReadOnlyList<T>, StepWrite[]> map,
         Func<TransactionAccess, T[], ValueTask> apply)
     {
         if (!PlainInserts.Suits(CurrentOf(table)) || !await _inserts.TryStoreAsync(CurrentOf(table), map(rows), thread))
@@ -150,7 +150,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
         }
     }
 
-    private async Task TakeAsync(TableInfo[] tables)
+    private async Task TakeAsync(TableDescriptor[] tables)
     {
         await _tables.TakeAsync(tables, _read);
         foreach (var table in _written.Values.Concat(tables).ToArray())
@@ -160,7 +160,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     }
 
     // The query must not meet its own changes. So it reads the tables that are now closed, and not their successors.
-    private async Task<PreparedPart> PrepareAsync(ImmutableSortedDictionary<long, TableInfo> before, PartPlan admitted)
+    private async Task<PreparedPart> PrepareAsync(ImmutableSortedDictionary<long, TableDescriptor> before, PartPlan admitted)
     {
         var after = block.State.Definitions;
         block.State.Definitions = before;
@@ -234,7 +234,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
     }
 
     // A row may name a parent of a later chunk, and a parent may be deleted before its children.
-    private async Task TestOwnReferencesAsync(TableInfo table)
+    private async Task TestOwnReferencesAsync(TableDescriptor table)
     {
         foreach (var key in Chunk.OwnReferencesOf(draft.View, table))
         {

@@ -55,7 +55,7 @@ internal static class LargeWriteRules
         : plan.Tables.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null);
 
     /// <summary>Does the same for a table. A copy would change the age of its rows, and chunks cannot remove the expired ones.</summary>
-    public static SqlException? RefusalOf(TableInfo table) =>
+    public static SqlException? RefusalOf(TableDescriptor table) =>
         table.Spec.Expiry is null ? null : Refusal($"the rows of \"{table.Spec.Name}\" expire");
 
     /// <summary>Returns the error that ends an ordinary statement with so many changes; null if it continues.</summary>

@@ -13,24 +13,24 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
     private const int PartsOfBudget = 6;
 
     private readonly List<IndexEntry> _entries = [];
-    private TableInfo? _table;
+    private TableDescriptor? _table;
     private long _entryBytes;
 
     /// <summary>True if the new rows of a table are such rows.</summary>
-    public static bool Suits(TableInfo table) => table.Spec.ForeignKeys.IsEmpty && RowLayout.Of(table) is { Regions: null } layout
+    public static bool Suits(TableDescriptor table) => table.Spec.ForeignKeys.IsEmpty && RowLayout.Of(table) is { Regions: null } layout
         && layout.Indexes.All(static index => index.State.Phase == IndexPhase.Ready);
 
     /// <summary>True if changes are such rows.</summary>
     /// <param name="table">The table that gets the first change.</param>
     /// <param name="changes">The changes; at least one.</param>
-    public static bool ArePlain(TableInfo table, IReadOnlyList<RowChange> changes) =>
+    public static bool ArePlain(TableDescriptor table, IReadOnlyList<RowChange> changes) =>
         Suits(table) && changes.All(change => change is RowChange.Insert && ReferenceEquals(change.Table, changes[0].Table));
 
     /// <summary>
     /// Stores the rows. Call it on the thread of the query. Returns false, and stores nothing, if two of them have one key or their entries
     /// fail or are too large; a <see cref="Chunk"/> then finds the error.
     /// </summary>
-    public Task<bool> TryStoreAsync(TableInfo table, IReadOnlyList<RowChange> changes, QueryThread thread)
+    public Task<bool> TryStoreAsync(TableDescriptor table, IReadOnlyList<RowChange> changes, QueryThread thread)
     {
         var mapping = new TableWrites(changes[0].Table, table, run.Prepared, isDivided: true);
         mapping.Add([.. changes.Index()], [], []);
@@ -38,7 +38,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
     }
 
     /// <summary>Does the same for rows that are mapped already.</summary>
-    public async Task<bool> TryStoreAsync(TableInfo table, StepWrite[] rows, QueryThread thread)
+    public async Task<bool> TryStoreAsync(TableDescriptor table, StepWrite[] rows, QueryThread thread)
     {
         if (SortedInserts(rows) is not { } inserts || EntriesOf(RowLayout.Of(table), rows) is not var (entries, bytes))
         {
@@ -128,7 +128,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
         return (entries, bytes);
     }
 
-    private async Task CollectAsync(TableInfo table, List<IndexEntry> entries, long bytes)
+    private async Task CollectAsync(TableDescriptor table, List<IndexEntry> entries, long bytes)
     {
         if (table.Id != _table?.Id)
         {

@@ -25,12 +25,12 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     private readonly TransactionState _state = block.State;
 
     /// <summary>True if the rows of a table can be stored before the commit.</summary>
-    public static bool IsPrivate(TransactionState state, TableInfo table) =>
+    public static bool IsPrivate(TransactionState state, TableDescriptor table) =>
         state.Draft is CatalogDraft own && own.Has(table.Id) && own.IsNew(table.Id)
         && (!state.Savepoints.All.Exists(one => one.Mark.Definitions.ContainsKey(table.Id)) || PlantedBug.Is(BugIgnoresSavepoints));
 
     /// <summary>Returns a test for the keys of some tables.</summary>
-    public static Func<Key, bool> KeysOf(IEnumerable<TableInfo> tables)
+    public static Func<Key, bool> KeysOf(IEnumerable<TableDescriptor> tables)
     {
         var partitions = tables.SelectMany(static table => table.Partitions).Select(static one => one.Id).ToHashSet();
         return key => partitions.Contains(TableKeys.TableOf(key.Span));
@@ -53,7 +53,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     }
 
     /// <summary>Returns the table that has the name of one of the block now.</summary>
-    public TableInfo CurrentOf(TableInfo table) => FindIn(draft.View, table);
+    public TableDescriptor CurrentOf(TableDescriptor table) => FindIn(draft.View, table);
 
     /// <summary>Moves writes out of the transaction until it is at most half full. Returns false if none could be moved.</summary>
     public async Task<bool> MakeRoomAsync()
@@ -74,7 +74,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     /// <summary>Makes tables private, and stores the writes that the transaction has for them.</summary>
     /// <param name="tables">The tables.</param>
     /// <param name="mustStay">The ids of the tables that a running statement reads. They get a successor in any case.</param>
-    public async Task TakeAsync(TableInfo[] tables, HashSet<long> mustStay)
+    public async Task TakeAsync(TableDescriptor[] tables, HashSet<long> mustStay)
     {
         if (tables.Select(LargeWriteRules.RefusalOf).FirstOrDefault(static one => one is not null) is { } refusal)
         {
@@ -108,7 +108,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     }
 
     /// <summary>Stores the writes of a transaction in some private tables. Returns null, or a key that was wrongly taken as free.</summary>
-    public async Task<Key?> StoreAsync(TransactionState transaction, TableInfo[] tables)
+    public async Task<Key?> StoreAsync(TransactionState transaction, TableDescriptor[] tables)
     {
         var spans = tables.SelectMany(static table => table.Partitions).Select(static one => one.Id).Order().Select(TableKeys.Span);
         var writes = spans.SelectMany(transaction.Writes.In).Select(one => RunWriteOf(transaction, one.Key, one.Value));
@@ -117,7 +117,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     }
 
     /// <summary>Stores sorted writes in some private tables, until an insert finds its key taken. Returns such keys.</summary>
-    public async Task<HashSet<Key>> StoreAsync(IEnumerable<KeyWrite> sorted, TableInfo[] tables)
+    public async Task<HashSet<Key>> StoreAsync(IEnumerable<KeyWrite> sorted, TableDescriptor[] tables)
     {
         StepErrors.Require(draft.FindLoss());
         using var steps = sorted.Chunk(KeysAtOnce).GetEnumerator();
@@ -148,7 +148,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         return found![row].Value!;
     }
 
-    private static TableInfo FindIn(SystemView view, TableInfo table)
+    private static TableDescriptor FindIn(SystemView view, TableDescriptor table)
     {
         if (view.FindTable(new(table.Database, table.Spec.Name))?.Info is not { } current || current.Identity != table.Identity)
         {
@@ -158,7 +158,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         return current;
     }
 
-    private static DefinitionStep.Replace CopyOf(TableInfo table)
+    private static DefinitionStep.Replace CopyOf(TableDescriptor table)
     {
         var origins = table.Spec.Columns.Select(static (column, i) => new ColumnOrigin(i) { KeepsCounter = column.Sequence is not null });
         return new(new TableReplacement.Rewrite(HeldTables.WithoutHold(table), table.Spec, [.. origins]));
@@ -174,7 +174,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     };
 
     // The block has created the table, and has dropped or replaced it again. So no commit needs its rows.
-    private bool IsGone(TableInfo table) => draft.Has(table.Id) && draft.IsNew(table.Id) && DroppedTables.IsKeptName(table.Spec.Name);
+    private bool IsGone(TableDescriptor table) => draft.Has(table.Id) && draft.IsNew(table.Id) && DroppedTables.IsKeptName(table.Spec.Name);
 
     private async Task MoveUpAsync()
     {
@@ -183,22 +183,22 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     }
 
     // The tables that can be made private, those with the most writes first.
-    private Task<TableInfo[]> FindWrittenAsync()
+    private Task<TableDescriptor[]> FindWrittenAsync()
     {
         var (writes, view, limits) = (_state.Writes, draft.View, _state.Limits);
-        return _core.Host.ScanBesideAsync<TableInfo[]>(() =>
+        return _core.Host.ScanBesideAsync<TableDescriptor[]>(() =>
         [
             .. writes.AggregateBy(
                     static one => one.Value.Table.Id, 0.0,
                     (share, one) => share + (1.0 / limits.KeysMax) + ((double)(one.Value.Value?.Length ?? 0) / limits.BytesMax))
                 .OrderByDescending(static table => table.Value).ThenBy(static table => table.Key)
-                .Select(table => view.TableOf(table.Key)?.Info).OfType<TableInfo>().Where(static table => table.Spec.Expiry is null),
+                .Select(table => view.TableOf(table.Key)?.Info).OfType<TableDescriptor>().Where(static table => table.Spec.Expiry is null),
         ]);
     }
 
     // The commit does not confirm the parents of stored rows. A deletion of one must look for children in the closed table, and so waits.
     // But other transactions do not know a foreign key that the block has added.
-    private IEnumerable<long> UnguardedParentsOf(TableInfo table)
+    private IEnumerable<long> UnguardedParentsOf(TableDescriptor table)
     {
         var closed = table.Lineage is { } line ? draft.HoldOf(line.Predecessor)?.Before?.Spec.ForeignKeys ?? [] : [];
         return PlantedBug.Is(BugLeavesParentOpen) ? [] : table.Spec.ForeignKeys.Select(static key => key.Link!)

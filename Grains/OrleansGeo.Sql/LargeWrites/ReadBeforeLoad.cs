@@ -31,7 +31,7 @@ internal static class ReadBeforeLoad
         return first.Value ?? throw new StoreFailedException(first.Error!);
     }
 
-    private static bool IsAsAt(SystemView view, TableInfo table, HlcTimestamp at) => table.FilledAt <= at
+    private static bool IsAsAt(SystemView view, TableDescriptor table, HlcTimestamp at) => table.FilledAt <= at
         || (table.LoadedAt != HlcTimestamp.Zero && TableSuccession.PredecessorOf(view, table)?.Info is { } former
             && former.Spec.Columns.SequenceEqual(table.Spec.Columns) && IsAsAt(view, former, at));
 }

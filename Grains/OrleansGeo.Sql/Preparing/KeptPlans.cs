@@ -80,7 +80,7 @@ internal sealed class KeptPlans(KeptSamples samples)
             return true;
         }
 
-        private static bool AreUnchanged(IReadOnlyDictionary<string, TableInfo?> named, SystemView view, string database) =>
+        private static bool AreUnchanged(IReadOnlyDictionary<string, TableDescriptor?> named, SystemView view, string database) =>
             named.All(one => ReferenceEquals(view.FindTable(new(database, one.Key))?.Info, one.Value));
     }
 }

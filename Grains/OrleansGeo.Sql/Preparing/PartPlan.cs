@@ -90,7 +90,7 @@ internal sealed class PartPlan
 
     public ImmutableArray<string> DatabaseRegions { get; }
 
-    public ImmutableArray<TableInfo> Tables { get; }
+    public ImmutableArray<TableDescriptor> Tables { get; }
 
     public UsedTables UsedTables { get; }
 
@@ -113,10 +113,10 @@ internal sealed class PartPlan
     public bool CallsUseRows => Routines is { UsesRows: true };
 
     /// <summary>See <see cref="ScriptPart.FirstWritten"/>. For statements that only set sequences, the table of the first.</summary>
-    public TableInfo? FirstWritten { get; }
+    public TableDescriptor? FirstWritten { get; }
 
     /// <summary>The names that the plans have looked up, each with its table or null. Null if they depend on other tables too.</summary>
-    public IReadOnlyDictionary<string, TableInfo?>? NamedTables { get; }
+    public IReadOnlyDictionary<string, TableDescriptor?>? NamedTables { get; }
 
     /// <inheritdoc cref="StoreCatalog.NamedCollations"/>
     public ImmutableArray<CollationSpec>? NamedCollations { get; }
@@ -149,9 +149,9 @@ internal sealed class PartPlan
     /// <inheritdoc cref="PreparedQuery.InsertsByMerge"/>
     public bool InsertsByMerge { get; }
 
-    public ImmutableArray<TableInfo> Truncated { get; }
+    public ImmutableArray<TableDescriptor> Truncated { get; }
 
-    /// <summary>The latest <see cref="TableInfo.FilledAt"/> of its tables.</summary>
+    /// <summary>The latest <see cref="TableDescriptor.FilledAt"/> of its tables.</summary>
     public HlcTimestamp FilledAt { get; }
 
     /// <summary>True if the statements cannot run on stale rows.</summary>
@@ -190,6 +190,6 @@ internal sealed class PartPlan
     /// <summary>True if its only statement is SET CONSTRAINTS, which may read the tables of the deferred checks.</summary>
     public bool SetsConstraints => Queries is [{ ConstraintModes: not null }];
 
-    public static ImmutableArray<TableInfo> TablesOf(IEnumerable<PreparedQuery> queries) =>
+    public static ImmutableArray<TableDescriptor> TablesOf(IEnumerable<PreparedQuery> queries) =>
         [.. queries.SelectMany(static query => query.Tables).Select(StoreCatalog.InfoOf).DistinctBy(static table => table.Id)];
 }

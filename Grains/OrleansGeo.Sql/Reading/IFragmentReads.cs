@@ -16,10 +16,10 @@ internal interface IFragmentReads
     Task ContinueAsync(FragmentScan scan);
 
     /// <summary>True if <see cref="FindAllAsync"/> can read from a table. Any thread may call it.</summary>
-    bool FindsManyRows(TableInfo table, bool isOnlyCall) => true;
+    bool FindsManyRows(TableDescriptor table, bool isOnlyCall) => true;
 
     /// <summary>Returns the stored form of the row of each primary key. It is null or has no value if there is no such row.</summary>
-    Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches);
+    Task<FoundValue?[]> FindAllAsync(TableDescriptor table, List<RowSearch> searches);
 }
 
 /// <summary>Reads that can also scan an index with a fragment if its entries are not enough.</summary>

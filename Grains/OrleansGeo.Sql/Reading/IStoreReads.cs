@@ -7,13 +7,13 @@ namespace OrleansGeo.Sql;
 /// <param name="Index">The unique index, of a table with one partition whose rows do not expire; null for the primary key.</param>
 /// <param name="Values">The value of each of its columns.</param>
 /// <param name="Name">Their key, without a partition.</param>
-internal readonly record struct RowSearch(TableInfo Table, RowIndex? Index, ImmutableArray<Datum> Values, Key Name);
+internal readonly record struct RowSearch(TableDescriptor Table, RowIndex? Index, ImmutableArray<Datum> Values, Key Name);
 
 /// <summary>Reads the rows of one request, so that all of them are valid at one timestamp. Runs on the gateway's thread.</summary>
 internal interface IStoreReads
 {
     /// <summary>True if <see cref="FindAsync"/> can read from a table.</summary>
-    bool FindsStoredRows(TableInfo table, bool isOnlyCall);
+    bool FindsStoredRows(TableDescriptor table, bool isOnlyCall);
 
     /// <summary>Returns the stored form of a row. It is null or has no value if there is no such row.</summary>
     /// <exception cref="StoreFailedException">The row could not be read.</exception>
@@ -22,10 +22,10 @@ internal interface IStoreReads
 
     /// <summary>Returns the rows that exist of some keys.</summary>
     /// <exception cref="StoreFailedException">The rows could not be read.</exception>
-    Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall);
+    Task<ImmutableArray<VersionedRow>> ReadAsync(TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall);
 
     /// <summary>Returns a page of each scan.</summary>
     /// <exception cref="StoreFailedException">The rows could not be read.</exception>
     /// <exception cref="TimestampNeededException">The only call needs a further page.</exception>
-    Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall);
+    Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall);
 }

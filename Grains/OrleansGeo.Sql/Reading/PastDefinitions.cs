@@ -12,7 +12,7 @@ namespace OrleansGeo.Sql;
 /// <param name="oldest">They read at this timestamp or a later one; exactly at it once definitions are added.</param>
 internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
 {
-    private readonly Dictionary<string, (long Id, TableRecord Stored, TableInfo Then)> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Id, TableRecord Stored, TableDescriptor Then)> _byName = new(StringComparer.Ordinal);
 
     public ReadBound Bound => bound;
 
@@ -29,7 +29,8 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
     /// <param name="today">The table that it means now.</param>
     /// <param name="stored">The table that has the rows of that time: the same, or one that it has replaced.</param>
     /// <param name="then">The definition that this had.</param>
-    public void Add(string name, TableRecord today, TableRecord stored, TableInfo then) => _byName[name] = (today.Info.Id, stored, then);
+    public void Add(string name, TableRecord today, TableRecord stored, TableDescriptor then) =>
+        _byName[name] = (today.Info.Id, stored, then);
 
     /// <summary>Returns the table that has the rows of a name at the timestamp, as far as that is known.</summary>
     public TableRecord StoredFor(string name, TableRecord today) =>
@@ -37,7 +38,7 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
 
     /// <summary>Returns the definition that a table or view had, under its present name.</summary>
     /// <exception cref="PastDefinitionNeededException">It has not been added yet.</exception>
-    public TableInfo DefinitionOf(TableRecord today)
+    public TableDescriptor DefinitionOf(TableRecord today)
     {
         var name = today.Info.Spec.Name;
         var record = StoredFor(name, today);

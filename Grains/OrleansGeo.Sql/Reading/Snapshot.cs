@@ -7,7 +7,8 @@ namespace OrleansGeo.Sql;
 /// the timestamp first, over all ranges of its tables: a strong one is at or above every write that they have acknowledged.
 /// </para>
 /// </summary>
-internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestState scope, ReadBound bound, IReadOnlyList<TableInfo> tables)
+internal sealed class Snapshot(
+    GatewayServices core, RowServices rows, RequestState scope, ReadBound bound, IReadOnlyList<TableDescriptor> tables)
     : IStoreReads, IIndexedRowReads
 {
     /// <summary>Test builds only: each call chooses a timestamp of its own.</summary>
@@ -27,11 +28,12 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     /// <summary>The consistency of the reads; null before the first.</summary>
     public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
 
-    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) =>
+    public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) =>
         isOnlyCall && bound is ReadBound.StrongRead && table.Spec.Locality is not TableLocality.RegionalByRow;
 
     /// <summary>True if this region can serve all rows of a table. Call it on the gateway's thread.</summary>
-    public bool IsNear(TableInfo table) => table.Spec.Locality is not TableLocality.RegionalByRow && core.Homes.OfTables([table]) is null;
+    public bool IsNear(TableDescriptor table) =>
+        table.Spec.Locality is not TableLocality.RegionalByRow && core.Homes.OfTables([table]) is null;
 
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
@@ -50,13 +52,14 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         return found;
     }
 
-    public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
+    public async Task<ImmutableArray<VersionedRow>> ReadAsync(
+        TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
         var read = await rows.Reads.ReadManyAsync(scope, NameOf(table), keys, await BoundAsync(isOnlyCall));
         return [.. ValueOf(read, table).Items.OfType<VersionedRow>()];
     }
 
-    public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+    public async Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
         // The first page of an index has asked only the ranges of its own rows for their newest writes.
         if (isOnlyCall && bound is ReadBound.StrongRead && scans[0] is { Index: not null, PageToken: not null })
@@ -96,10 +99,10 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     public Task<FoundValue[]> LookUpAsync(FragmentScan scan, Key[] keys) => LookUpAsync(scan.Table, keys, scan.Pin, areOfIndex: true);
 
     // A stale read may need the partitions or the predecessor that the table had then.
-    public bool FindsManyRows(TableInfo table, bool isOnlyCall) => !isOnlyCall && bound is ReadBound.StrongRead
+    public bool FindsManyRows(TableDescriptor table, bool isOnlyCall) => !isOnlyCall && bound is ReadBound.StrongRead
         && table.Spec.Locality is not TableLocality.RegionalByRow && !PlantedBug.Is(BugReadsAtManyTimestamps);
 
-    public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches)
+    public async Task<FoundValue?[]> FindAllAsync(TableDescriptor table, List<RowSearch> searches)
     {
         var (pin, error) = rows.FixedReads.Named(await BoundAsync(isOnlyCall: false), scope);
         StepErrors.Require(error);
@@ -109,10 +112,10 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         return Array.ConvertAll<FoundValue, FoundValue?>(found, row => ExpiredRows.Visible(null, table, row, pin.At));
     }
 
-    private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+    private static TableRef NameOf(TableDescriptor table) => new(table.Database, table.Spec.Name);
 
     // A replica reads ascending keys with one cursor, which often has the next one in its block.
-    private async Task<FoundValue[]> LookUpAsync(TableInfo table, Key[] keys, FixedReadTimestamp pin, bool areOfIndex)
+    private async Task<FoundValue[]> LookUpAsync(TableDescriptor table, Key[] keys, FixedReadTimestamp pin, bool areOfIndex)
     {
         var order = KeyOrder.PositionsOf(keys);
         FoundValue[]? found = null;
@@ -134,7 +137,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     }
 
     // The entries of an index and their rows are read one after the other.
-    private void LeaveIfElsewhere(TableInfo table, ScanRequest scan, bool isOnlyCall)
+    private void LeaveIfElsewhere(TableDescriptor table, ScanRequest scan, bool isOnlyCall)
     {
         if (MayLeave && isOnlyCall && scan.Index is not null && table.Spec.Locality is TableLocality.RegionalByRow
             && ScanPageBuilder.TryPlan(table, NameOf(table), scan, core.Host, out var page, out var span, out _) is null
@@ -155,7 +158,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         _ => !PastReads.IsUnchanged(RecordOf(page.Table)),
     };
 
-    private async Task CallAsync(TableInfo table, Func<RequestState, Task<GeoError?>> call)
+    private async Task CallAsync(TableDescriptor table, Func<RequestState, Task<GeoError?>> call)
     {
         var part = scope.Fork();
         part.AddTable(table);
@@ -170,7 +173,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     }
 
     // Reads name tables, columns and indexes. After a change, these names may mean something else than when the statement was bound.
-    private TableRecord RecordOf(TableInfo table)
+    private TableRecord RecordOf(TableDescriptor table)
     {
         if ((core.View.FindTable(NameOf(table)) ?? DroppedTables.Find(core.View, NameOf(table))) is not { } now
             || (now.Info.Id, now.Info.SchemaVersion) != (table.Id, table.SchemaVersion))
@@ -182,7 +185,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     }
 
     // A bounded read has the names of today, so it must not be older than they are. The binder has checked the names of other stale reads.
-    private void CheckNames(TableInfo table, HlcTimestamp? at)
+    private void CheckNames(TableDescriptor table, HlcTimestamp? at)
     {
         if (RecordOf(table).NamedSince > at && bound is ReadBound.Bounded && !MayAskAllRanges
             && !PlantedBug.Is(PastNames.BugKeepsTimestamp))
@@ -191,7 +194,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         }
     }
 
-    private T ValueOf<T>(GeoResult<T> result, TableInfo table)
+    private T ValueOf<T>(GeoResult<T> result, TableDescriptor table)
         where T : class
     {
         CheckNames(table, result.Meta.ReadTimestamp);

@@ -29,7 +29,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public bool HasAsciiCase => DatabaseCollations.HasAsciiCase(view, database);
 
     /// <summary>The names that were looked up, each with its table or null.</summary>
-    public Dictionary<string, TableInfo?> Named { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, TableDescriptor?> Named { get; } = new(StringComparer.Ordinal);
 
     /// <summary>True if one of these tables owns a sequence that is gone. No name would show that it has come back.</summary>
     public bool MissesSequence => _used.Values.SelectMany(static table => InfoOf(table).Spec.Columns)
@@ -50,10 +50,10 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public static StoreCatalog OfNames(SystemView view, string database, SqlConnection? connection) =>
         new(view, database, HlcTimestamp.Max, caller: "", SessionSettings.PathOf(connection, DatabaseSchemas.In(view, database)));
 
-    public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
+    public static TableDescriptor InfoOf(SqlTable table) => (TableDescriptor)table.Tag!;
 
     /// <summary>Returns the name of the primary key as a constraint.</summary>
-    public static string KeyNameOf(TableInfo table) => table.Spec.KeyName();
+    public static string KeyNameOf(TableDescriptor table) => table.Spec.KeyName();
 
     /// <summary>Returns the name of the secondary index, or null for the primary key.</summary>
     public static string? NameOf(SqlIndex? index) => (string?)index?.Tag;
@@ -96,7 +96,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     }
 
     /// <summary>Returns the record that has the routines with a name, or null.</summary>
-    public TableInfo? RecordOfRoutines(string schema, string name)
+    public TableDescriptor? RecordOfRoutines(string schema, string name)
     {
         var stored = StoredRoutines.NameOf(schema, name);
         return Named[stored] = view.FindTable(new(database, stored))?.Info;
@@ -117,7 +117,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public SystemTable? FindTransitionTable(string name) => Transitions?.Find(name);
 
-    private SqlTable Describe(TableInfo table)
+    private SqlTable Describe(TableDescriptor table)
     {
         var layout = RowLayout.Of(table);
         var key = StoreIndexes.Readable(layout, StoreIndexes.KeyOf(layout, "primary key"));
@@ -175,7 +175,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         () => [.. layout.Constraints.Calling!.Checks.Select(check => Enforcing(check, layout.Table))];
 
     // It is volatile, so that the optimizer leaves it in its place.
-    private static Call Enforcing(BoundCheck check, TableInfo table)
+    private static Call Enforcing(BoundCheck check, TableDescriptor table)
     {
         const FunctionTraits Traits = FunctionTraits.Volatile | FunctionTraits.AcceptsNulls;
         return new(new("check", [SqlType.Boolean], SqlType.Boolean, Traits, _ => Enforce), [check.Condition], SqlType.Boolean);
@@ -202,7 +202,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         _ => call => type.TryStore(call[0]) is { } stored ? type.ToSql(isKey ? stored.AsKey() : stored, call.Context) : call[0]);
 
     // RETURNING needs the region before the row is written, so it is chosen here, as the store would choose it.
-    private ColumnDefault RegionOf(TableInfo table, ColumnSpec column) =>
+    private ColumnDefault RegionOf(TableDescriptor table, ColumnSpec column) =>
         table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
             ? RegionBy(rule, table.Spec)
             : new ColumnDefault.Fixed(SqlValue.Text(

@@ -24,7 +24,7 @@ internal sealed class StoreCursor : IRowCursor
 
     private readonly (string Name, StoredType Type)?[] _columns;
     private readonly int _versionSlot;
-    private readonly TableInfo _table;
+    private readonly TableDescriptor _table;
     private readonly QueryThread _thread;
     private readonly IStoreReads _reads;
     private readonly EvaluationContext _context;
@@ -63,7 +63,7 @@ internal sealed class StoreCursor : IRowCursor
     }
 
     /// <summary>False if a read by key may refuse a key, because it names a wrong region. A query must find no row then.</summary>
-    public static bool IsReadByKeys(TableInfo table) =>
+    public static bool IsReadByKeys(TableDescriptor table) =>
         RowLayout.Of(table).Regions is not { FollowsFromKey: true } && table.FormerLayouts.IsEmpty;
 
     /// <summary>Returns how many keys or spans the next call may ask for, after a call whose answers had some size.</summary>

@@ -32,7 +32,8 @@ internal sealed class StoreFragments
     /// Tells if a transaction sends fragments for a table. It reads a global table whose rows expire in pages, because it must remove the
     /// expired ones.
     /// </summary>
-    public static bool AreSentInTransaction(TableInfo table) => table.Spec is not { Expiry: not null, Locality: TableLocality.Global };
+    public static bool AreSentInTransaction(TableDescriptor table) =>
+        table.Spec is not { Expiry: not null, Locality: TableLocality.Global };
 
     /// <summary>Tells the same for a scan. For a unique value, a transaction asks its own region first, with a page.</summary>
     public static bool AreSentInTransaction(ScanNode scan) => StoreCatalog.InfoOf(scan.Table) is var table

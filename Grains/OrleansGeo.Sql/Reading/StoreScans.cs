@@ -14,7 +14,7 @@ internal sealed class StoreScans
     private const int ConditionBytesMax = GeoLimits.KeyBytesMax;
 
     private readonly TableRead _read;
-    private readonly TableInfo _table;
+    private readonly TableDescriptor _table;
     private readonly ImmutableArray<SqlIndexColumn> _columns;
     private readonly ScanRequest _pattern;
 

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Effects">The work that they may do.</param>
 /// <param name="Tables">The tables that they name. The first is probably written, if any is.</param>
 /// <param name="Records">The records of the routines, beginning with those of the first ones.</param>
-internal sealed record CalledRoutines(CodeEffects Effects, ImmutableArray<TableInfo> Tables, ImmutableArray<TableInfo> Records)
+internal sealed record CalledRoutines(CodeEffects Effects, ImmutableArray<TableDescriptor> Tables, ImmutableArray<TableDescriptor> Records)
 {
     public bool UsesRows => Effects.HasFlag(CodeEffects.ReadsRows);
 
@@ -18,14 +18,14 @@ internal sealed record CalledRoutines(CodeEffects Effects, ImmutableArray<TableI
     public static CalledRoutines? Of(IEnumerable<SqlRoutine> first, StoreCatalog catalog)
     {
         var all = first.Distinct().Select(routine => (Routine: routine, catalog.Path)).ToList();
-        var (effects, tables, seen) = (CodeEffects.None, new List<TableInfo>(), all.Select(static one => one.Routine).ToHashSet());
+        var (effects, tables, seen) = (CodeEffects.None, new List<TableDescriptor>(), all.Select(static one => one.Routine).ToHashSet());
         for (var i = 0; i < all.Count; i++)
         {
             var (routine, path) = all[i];
             path = routine.Syntax.SearchPath is { } own ? SearchPath.Of(own, user: "", catalog.Schemas, path.Temporary) : path;
             var isVolatile = routine.Syntax.Volatility == Volatility.Volatile;
             effects |= routine.Outline.Effects & ~(isVolatile ? CodeEffects.None : CodeEffects.Writes | CodeEffects.ChangesSchema);
-            tables.AddRange(routine.Outline.Tables.Select(name => Find(name, path, catalog)).OfType<TableInfo>()
+            tables.AddRange(routine.Outline.Tables.Select(name => Find(name, path, catalog)).OfType<TableDescriptor>()
                 .SelectMany(found => StoredViews.TablesOf(found, catalog)));
             all.AddRange(routine.Outline.Calls.SelectMany(name => RoutineBinder.Find(name, catalog, path)).Where(seen.Add)
                 .Select(called => (called, path)));
@@ -45,10 +45,11 @@ internal sealed record CalledRoutines(CodeEffects Effects, ImmutableArray<TableI
     /// the function was replaced, so only the record of the function is the same for all attempts. The nodes that share a statement of a
     /// connection compare their versions of that record, and so can use a table that they write anyway.
     /// </summary>
-    public TableInfo? AnchorFor(bool isOfConnection) => Writes ? (isOfConnection ? Tables.FirstOrDefault() : null) ?? Records[0] : null;
+    public TableDescriptor? AnchorFor(bool isOfConnection) =>
+        Writes ? (isOfConnection ? Tables.FirstOrDefault() : null) ?? Records[0] : null;
 
     /// <summary>Returns the table or view that a name means, or null.</summary>
-    public static TableInfo? Find(TableSyntax name, SearchPath path, StoreCatalog catalog) => path
+    public static TableDescriptor? Find(TableSyntax name, SearchPath path, StoreCatalog catalog) => path
         .ForRelation(name.Schema?.Text, name.Name.Text)
         .Select(schema => catalog.FindTable(QualifiedNames.Join(schema, name.Name.Text))).OfType<SqlTable>().Select(StoreCatalog.InfoOf)
         .FirstOrDefault();

@@ -29,7 +29,7 @@ internal static class CodeNeeds
         var outline = code.Outline;
         var called = CalledRoutines.Of(outline.Calls.SelectMany(name => RoutineBinder.Find(name, catalog, catalog.Path)), catalog);
         var written = (outline.Effects.HasFlag(CodeEffects.Writes) ? outline.Tables : [])
-            .Select(name => CalledRoutines.Find(name, catalog.Path, catalog)).OfType<TableInfo>()
+            .Select(name => CalledRoutines.Find(name, catalog.Path, catalog)).OfType<TableDescriptor>()
             .SelectMany(found => StoredViews.TablesOf(found, catalog).Append(found));
         var effects = outline.Effects | (called?.Effects ?? CodeEffects.None)
             | EffectsOfTriggers(written.Concat(WrittenBy(called)), catalog.View);
@@ -56,9 +56,9 @@ internal static class CodeNeeds
     }
 
     // Follows the triggers of some tables to those that they may fire.
-    private static CodeEffects EffectsOfTriggers(IEnumerable<TableInfo> written, SystemView view)
+    private static CodeEffects EffectsOfTriggers(IEnumerable<TableDescriptor> written, SystemView view)
     {
-        var (tables, seen, effects) = (new Queue<TableInfo>(written), new HashSet<long>(), CodeEffects.None);
+        var (tables, seen, effects) = (new Queue<TableDescriptor>(written), new HashSet<long>(), CodeEffects.None);
         while (tables.TryDequeue(out var table))
         {
             if (!table.Spec.Triggers.IsEmpty && seen.Add(table.Id) && RoutinesOf(table, view) is { } called)
@@ -71,9 +71,9 @@ internal static class CodeNeeds
         return effects;
     }
 
-    private static ImmutableArray<TableInfo> WrittenBy(CalledRoutines? called) => called is { Writes: true } ? called.Tables : [];
+    private static ImmutableArray<TableDescriptor> WrittenBy(CalledRoutines? called) => called is { Writes: true } ? called.Tables : [];
 
-    private static CalledRoutines? RoutinesOf(TableInfo table, SystemView view)
+    private static CalledRoutines? RoutinesOf(TableDescriptor table, SystemView view)
     {
         var objects = ObjectGraph.Of(view, table.Database);
         var functions = table.Spec.Triggers.Select(one => StoredTriggers.FindFunction(table, one, objects)).OfType<SqlRoutine>();

@@ -29,7 +29,7 @@ internal sealed class CodeWarnings(DefinitionCatalog catalog, EvaluationContext 
     }
 
     /// <summary>Returns the notices of a trigger, also for the functions that it calls.</summary>
-    public IEnumerable<string> OfTrigger(TableInfo table, TriggerSpec trigger)
+    public IEnumerable<string> OfTrigger(TableDescriptor table, TriggerSpec trigger)
     {
         if (!AreWanted)
         {
@@ -79,10 +79,10 @@ internal sealed class CodeWarnings(DefinitionCatalog catalog, EvaluationContext 
     private CodeBinding Bind(BoundRoutine call, TransitionNames? transitions) =>
         CodeBinding.Of(call, catalog.ForRoutine(call.Routine.Syntax, transitions), context);
 
-    private bool Writes(QueryStatement query, TableInfo table) =>
+    private bool Writes(QueryStatement query, TableDescriptor table) =>
         query.Writes.Any(write => CalledRoutines.Find(write.Table, catalog.Path, catalog.ForQueries())?.Identity == table.Identity);
 
-    private string? ReasonInTrigger(SqlStatement statement, TableInfo table, TriggerSpec trigger) => statement switch
+    private string? ReasonInTrigger(SqlStatement statement, TableDescriptor table, TriggerSpec trigger) => statement switch
     {
         QueryStatement query when trigger.IsBefore && table.Spec.View is null && Writes(query, table) =>
             "a BEFORE trigger can write its own table only for the rows of a plain INSERT, UPDATE or DELETE; use an AFTER trigger",

@@ -235,7 +235,8 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         Stack.HasWaited = false;
     }
 
-    private void RequireSameTables(ImmutableSortedDictionary<long, TableInfo> before, ImmutableSortedDictionary<long, TableInfo> after)
+    private void RequireSameTables(
+        ImmutableSortedDictionary<long, TableDescriptor> before, ImmutableSortedDictionary<long, TableDescriptor> after)
     {
         if (!ReferenceEquals(before, after))
         {
@@ -244,7 +245,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         }
     }
 
-    private void RequireUnused(IEnumerable<TableInfo> changed)
+    private void RequireUnused(IEnumerable<TableDescriptor> changed)
     {
         foreach (var table in changed)
         {

@@ -90,7 +90,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    private TableInfo? RecordOf(string name) =>
+    private TableDescriptor? RecordOf(string name) =>
         catalog.HasTable(name) && catalog.InfoOf(name) is { Spec.Kind: RecordKind.Routines } record ? record : null;
 
     private ImmutableArray<RoutineSpec> SpecsOf(string name) =>

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// <summary>The records whose ranges refuse a node that has missed a change of a routine.</summary>
 /// <param name="Record">The record of the routine.</param>
 /// <param name="Tables">See <see cref="StoredRoutines.DistantTablesOf"/>.</param>
-internal sealed record RoutineFences(TableInfo Record, ImmutableArray<TableInfo> Tables)
+internal sealed record RoutineFences(TableDescriptor Record, ImmutableArray<TableDescriptor> Tables)
 {
     /// <summary>Returns those of the routines that some queries call. Only its own connection changes a temporary one.</summary>
     public static Dictionary<SqlRoutine, RoutineFences> Of(IEnumerable<SqlRoutine> routines, StoreCatalog catalog) =>
@@ -15,7 +15,7 @@ internal sealed record RoutineFences(TableInfo Record, ImmutableArray<TableInfo>
             static routine => routine,
             routine => new RoutineFences(
                 catalog.RecordOfRoutines(routine.Schema, routine.Syntax.Name)!,
-                [.. StoredRoutines.DistantTablesOf(routine, name => catalog.FindTable(name)?.Tag as TableInfo)]));
+                [.. StoredRoutines.DistantTablesOf(routine, name => catalog.FindTable(name)?.Tag as TableDescriptor)]));
 }
 
 /// <summary>
@@ -49,19 +49,19 @@ internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCal
         return true;
     }
 
-    private static (long, int) VersionOf(TableInfo record) => (record.Id, record.SchemaVersion);
+    private static (long, int) VersionOf(TableDescriptor record) => (record.Id, record.SchemaVersion);
 
-    private bool HasWritten(TableInfo table) =>
+    private bool HasWritten(TableDescriptor table) =>
         table.Partitions.Any(partition => calls.Transaction?.Writes.CountIn(TableKeys.Span(partition.Id)) > 0);
 
-    private bool HasRead(TableInfo table) => calls.Transaction is { } transaction
+    private bool HasRead(TableDescriptor table) => calls.Transaction is { } transaction
         && transaction.Reads.Spans.All.Select(static span => span.Start)
         .Concat(transaction.Reads.Rows.Where(static row => !row.Value.IsAssumed).Select(static row => row.Key))
         .Any(key => table.HomeOf(TableKeys.TableOf(key.Span)) is not null);
 
     private async Task AskAsync(IEnumerable<RoutineFences> routines)
     {
-        TableInfo[] records = [.. routines.Select(static one => one.Record).DistinctBy(static record => record.Id)];
+        TableDescriptor[] records = [.. routines.Select(static one => one.Record).DistinctBy(static record => record.Id)];
         var ends = await run.Scope.InParallelAsync(records, (part, record) =>
         {
             // A transaction that used the record would make its next change wait.

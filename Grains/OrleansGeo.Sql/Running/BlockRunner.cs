@@ -427,7 +427,7 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
         return error is not null && TransactionAccess.IsConflict(error) && block.Snapshot.TryStay() ? null : error;
     }
 
-    private bool IsCurrent(TableInfo table) => scope.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
+    private bool IsCurrent(TableDescriptor table) => scope.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<SqlResult> RunOperatorsAsync(PartRun run)

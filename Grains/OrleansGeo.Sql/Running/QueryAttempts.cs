@@ -11,7 +11,7 @@ internal sealed class QueryAttempts(PartRun run)
     private const long TransactionRowsMax = 20_000;
 
     /// <summary>True if it would cost much to ask all ranges of some tables.</summary>
-    public static bool AreWide(GatewayServices core, IEnumerable<TableInfo> tables) => tables.Any(table =>
+    public static bool AreWide(GatewayServices core, IEnumerable<TableDescriptor> tables) => tables.Any(table =>
         table.Spec.Locality is TableLocality.RegionalByRow
         || (core.Router.TryCover(core.View, TableKeys.Span(table.Id), out var ranges) && ranges.Count > FewRanges));
 

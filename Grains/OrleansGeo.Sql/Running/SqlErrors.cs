@@ -98,7 +98,7 @@ internal static class SqlErrors
 
     public static GeoError AsRecorded(GeoError error) => With(error, SqlFacts.Recorded, "true");
 
-    public static GeoError NullIn(TableInfo table, int position)
+    public static GeoError NullIn(TableDescriptor table, int position)
     {
         var column = table.Spec.Columns[position].Name;
         var error = Make(
@@ -139,7 +139,7 @@ internal static class SqlErrors
         write.Row.Key, write.Write.Value.Span);
 
     /// <summary>Returns the error for a new row whose values in a unique index, or with null in the key, another row has.</summary>
-    public static GeoError Duplicate(TableInfo table, IndexSpec? index, ImmutableArray<Datum> rowKey, ReadOnlySpan<byte> stored)
+    public static GeoError Duplicate(TableDescriptor table, IndexSpec? index, ImmutableArray<Datum> rowKey, ReadOnlySpan<byte> stored)
     {
         var layout = RowLayout.Of(table);
         var constraint = index?.Name ?? StoreCatalog.KeyNameOf(table);

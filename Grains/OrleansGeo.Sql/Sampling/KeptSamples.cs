@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>A table whose statistics a plan has asked for, and the number of the sample that it got; zero for none.</summary>
-internal readonly record struct SampleUse(TableInfo Table, long Number);
+internal readonly record struct SampleUse(TableDescriptor Table, long Number);
 
 /// <summary>
 /// The samples of the tables for which this node has lately chosen plans. Nothing is stored. A table is checked for changes only while
@@ -35,7 +35,7 @@ internal sealed class KeptSamples(GatewayServices core)
     public Action? Swept { get; set; }
 
     /// <summary>Returns the sample of a table among some, or null.</summary>
-    public static TableSample? Find(ImmutableDictionary<long, TableSample> samples, TableInfo table) =>
+    public static TableSample? Find(ImmutableDictionary<long, TableSample> samples, TableDescriptor table) =>
         samples.GetValueOrDefault(table.Id) is { } sample && sample.Fits(table) ? sample : null;
 
     /// <summary>True if a plan would get the same samples now.</summary>
@@ -81,7 +81,7 @@ internal sealed class KeptSamples(GatewayServices core)
     }
 
     /// <summary>Makes this node take a new sample before its next plan, and all others within a second.</summary>
-    public void Outdate(TableInfo table)
+    public void Outdate(TableDescriptor table)
     {
         _sampler.Outdate(table);
         _watches.GetValueOrDefault(table.Id)?.CheckedAt = null;
@@ -104,7 +104,7 @@ internal sealed class KeptSamples(GatewayServices core)
         }
     }
 
-    private Watch BeginWatch(TableInfo table)
+    private Watch BeginWatch(TableDescriptor table)
     {
         if (_watches.Count == 0)
         {
@@ -115,7 +115,7 @@ internal sealed class KeptSamples(GatewayServices core)
     }
 
     // The rows of a table that a transaction has created or changed are not visible yet.
-    private void BeginRefresh(Watch watch, TableInfo table)
+    private void BeginRefresh(Watch watch, TableDescriptor table)
     {
         if (!IsPublished(table) || _sampler.ChooseParts(table, watch.Failures) is not { } parts)
         {
@@ -128,9 +128,10 @@ internal sealed class KeptSamples(GatewayServices core)
         core.Host.StartShared(watch, watch => RefreshAsync(watch, table, parts));
     }
 
-    private bool IsPublished(TableInfo table) => ReferenceEquals(core.View.FindTable(new(table.Database, table.Spec.Name))?.Info, table);
+    private bool IsPublished(TableDescriptor table) =>
+        ReferenceEquals(core.View.FindTable(new(table.Database, table.Spec.Name))?.Info, table);
 
-    private async Task RefreshAsync(Watch watch, TableInfo table, ImmutableArray<SampledPart> parts)
+    private async Task RefreshAsync(Watch watch, TableDescriptor table, ImmutableArray<SampledPart> parts)
     {
         var succeeded = false;
         try
@@ -145,7 +146,7 @@ internal sealed class KeptSamples(GatewayServices core)
         }
     }
 
-    private async Task<bool> TryRefreshAsync(Watch watch, TableInfo table, ImmutableArray<SampledPart> parts)
+    private async Task<bool> TryRefreshAsync(Watch watch, TableDescriptor table, ImmutableArray<SampledPart> parts)
     {
         var (known, age) = (Find(Current, table), core.Host.Time.GetElapsedTime(watch.SampledAt));
         double? counted = double.PositiveInfinity;
@@ -230,7 +231,7 @@ internal sealed class KeptSamples(GatewayServices core)
     private sealed class Watch
     {
         /// <summary>The definition of the last check.</summary>
-        public required TableInfo Table { get; set; }
+        public required TableDescriptor Table { get; set; }
 
         public long? CheckedAt { get; set; }
 

@@ -17,7 +17,7 @@ internal sealed record SampledPart(RangeId Range, KeySpan Span, NodeId Node, boo
 /// <param name="Changes">The <see cref="RangeOutcome.RowsSampled.Changes"/> of each.</param>
 /// <param name="Number">No other sample of this node has it.</param>
 internal sealed record TableSample(
-    TableInfo Table, TableStatistics Statistics, ImmutableArray<SampledPart> Parts, ImmutableArray<long> Changes, long Number)
+    TableDescriptor Table, TableStatistics Statistics, ImmutableArray<SampledPart> Parts, ImmutableArray<long> Changes, long Number)
 {
     public long Bytes { get; } = 1_024 + (2 * Statistics.Sample.Sum(static row => row.Sum(static value => value.Bytes)));
 
@@ -26,8 +26,8 @@ internal sealed record TableSample(
         Parts.Zip(Changes).FirstOrDefault(one => (one.First.Range, one.First.Node) == (part.Range, part.Node)).Second;
 
     /// <summary>True if a definition has the same columns in the same places.</summary>
-    public bool Fits(TableInfo table) =>
+    public bool Fits(TableDescriptor table) =>
         ReferenceEquals(table, Table) || (table.ColumnIds.SequenceEqual(Table.ColumnIds) && TypesOf(table).SequenceEqual(TypesOf(Table)));
 
-    public static IEnumerable<SqlType> TypesOf(TableInfo table) => RowLayout.Of(table).Types.Select(static type => type.WithDomain);
+    public static IEnumerable<SqlType> TypesOf(TableDescriptor table) => RowLayout.Of(table).Types.Select(static type => type.WithDomain);
 }

@@ -24,7 +24,7 @@ internal sealed class TableSampler(GatewayServices core)
     /// <summary>Returns parts at even distances, with both ends of each partition; null if a range has no live replica.</summary>
     /// <param name="table">The table.</param>
     /// <param name="failures">The attempts that have failed. Each lets another replica of this region answer.</param>
-    public ImmutableArray<SampledPart>? ChooseParts(TableInfo table, int failures = 0)
+    public ImmutableArray<SampledPart>? ChooseParts(TableDescriptor table, int failures = 0)
     {
         var parts = ImmutableArray.CreateBuilder<SampledPart>();
         var partitions = table.Partitions.Where(static one => one.Region.Length > 0).ToList();
@@ -60,7 +60,7 @@ internal sealed class TableSampler(GatewayServices core)
     }
 
     /// <summary>Returns null if a replica does not answer.</summary>
-    public async Task<TableSample?> TakeAsync(TableInfo table, ImmutableArray<SampledPart> parts)
+    public async Task<TableSample?> TakeAsync(TableDescriptor table, ImmutableArray<SampledPart> parts)
     {
         // Parts differ in size, so each sends more than its share.
         var (layout, share) = (RowLayout.Of(table), Math.Max(1, parts.Length / 4));
@@ -86,7 +86,7 @@ internal sealed class TableSampler(GatewayServices core)
         sample.Changes, ++_taken);
 
     /// <summary>Makes all nodes take a new sample when they next check theirs. It does not wait for the replicas.</summary>
-    public void Outdate(TableInfo table)
+    public void Outdate(TableDescriptor table)
     {
         var first = ChooseParts(table)?.FirstOrDefault();
         if (first is not null && core.Router.Find(core.View, first.Span.Start) is { } range)

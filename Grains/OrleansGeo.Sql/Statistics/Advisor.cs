@@ -26,7 +26,7 @@ internal static class Advisor
     public const int SavedRowsMin = 10_000;
 
     /// <summary>Returns the advice about placement and then that about indexes, each with the largest saving first.</summary>
-    public static ImmutableArray<TableAdvice> Advise(DatabaseSpec database, TableInfo[] tables, Evidence evidence)
+    public static ImmutableArray<TableAdvice> Advise(DatabaseSpec database, TableDescriptor[] tables, Evidence evidence)
     {
         var searches = evidence.Nodes.SelectMany(static node => node.Searches).ToLookup(static one => (one.Table, one.Key));
         var indexes = tables.SelectMany(table => table.Spec.ForeignKeys.Where(key => !IsIndexed(table, key))
@@ -36,18 +36,18 @@ internal static class Advisor
     }
 
     /// <summary>Returns the name of a table in a statement that means the same on every search path.</summary>
-    public static string NameInStatement(TableInfo table) =>
+    public static string NameInStatement(TableDescriptor table) =>
         $"{Identifiers.Quote(QualifiedNames.SchemaOf(table.Spec.Name))}.{Identifiers.Quote(QualifiedNames.LocalOf(table.Spec.Name))}";
 
     public static string Number(long count) => count.ToString("N0", CultureInfo.InvariantCulture);
 
     // An index that is being built counts too.
-    private static bool IsIndexed(TableInfo table, ForeignKeySpec key) =>
+    private static bool IsIndexed(TableDescriptor table, ForeignKeySpec key) =>
         RowLayout.Of(table).Indexes.Where(index => index.HasAllRowsWith([.. key.Columns.Select(table.IndexOf)]))
             .Select(static index => index.Spec.Columns).Append(IndexSpec.ElementsOf(table.Spec.PrimaryKey))
             .Any(elements => !IndexSpec.ElementsOf(key.Columns).Except(elements.Take(key.Columns.Length), StringComparer.Ordinal).Any());
 
-    private static TableAdvice? AdviseIndex(TableInfo table, ForeignKeySpec key, ChildSearches[] all, Evidence evidence)
+    private static TableAdvice? AdviseIndex(TableDescriptor table, ForeignKeySpec key, ChildSearches[] all, Evidence evidence)
     {
         var (searches, read, children) =
             (all.Sum(static one => one.Searches), all.Sum(static one => one.RowsRead), all.Sum(static one => one.Children));

@@ -21,11 +21,11 @@ internal sealed class PlacementAdvisor
     private const int HomeGainMin = 2;
 
     private readonly DatabaseSpec _database;
-    private readonly TableInfo[] _tables;
+    private readonly TableDescriptor[] _tables;
     private readonly Evidence _evidence;
     private readonly ILookup<long, Use> _uses;
 
-    public PlacementAdvisor(DatabaseSpec database, TableInfo[] tables, Evidence evidence)
+    public PlacementAdvisor(DatabaseSpec database, TableDescriptor[] tables, Evidence evidence)
     {
         (_database, _tables, _evidence) = (database, tables, evidence);
         var (byId, period) = (tables.ToDictionary(static table => table.Id), evidence.Period);
@@ -45,7 +45,7 @@ internal sealed class PlacementAdvisor
             return [];
         }
 
-        TableInfo[] movable = [.. _tables.Where(table => HasOneHome(table) && _uses.Contains(table.Id))];
+        TableDescriptor[] movable = [.. _tables.Where(table => HasOneHome(table) && _uses.Contains(table.Id))];
         var homes = from tables in movable.Select(static table => new[] { table }).Concat(GroupsOf(movable))
                     from region in _database.Regions
                     where region != tables[0].HomeRegion
@@ -66,9 +66,9 @@ internal sealed class PlacementAdvisor
         return best;
     }
 
-    private static bool HasOneHome(TableInfo table) => table is { Spec.Locality: TableLocality.Regional, Becomes: null };
+    private static bool HasOneHome(TableDescriptor table) => table is { Spec.Locality: TableLocality.Regional, Becomes: null };
 
-    private static long CommitsTo(TableInfo table, Use use) =>
+    private static long CommitsTo(TableDescriptor table, Use use) =>
         use.Calls.Kind != TableCallKind.Step && use.Calls.Written.Contains(table.Id) ? use.Calls.Calls : 0;
 
     private static string Share(IEnumerable<Use> uses, Func<TableCalls, bool> matches)
@@ -78,12 +78,12 @@ internal sealed class PlacementAdvisor
     }
 
     // Tables of one home that are used together may save nothing unless they move together.
-    private IEnumerable<TableInfo[]> GroupsOf(TableInfo[] movable)
+    private IEnumerable<TableDescriptor[]> GroupsOf(TableDescriptor[] movable)
     {
         var seen = new HashSet<long>();
         foreach (var first in movable.Where(table => seen.Add(table.Id)))
         {
-            List<TableInfo> group = [first];
+            List<TableDescriptor> group = [first];
             for (var i = 0; i < group.Count; i++)
             {
                 group.AddRange(_uses[group[i].Id].SelectMany(static use => use.Tables)
@@ -97,7 +97,7 @@ internal sealed class PlacementAdvisor
         }
     }
 
-    private TableAdvice? TryChange(TableInfo[] tables, TableLocality locality)
+    private TableAdvice? TryChange(TableDescriptor[] tables, TableLocality locality)
     {
         var none = 0L;
         var after = tables.ToDictionary(static table => table.Id, table =>
@@ -128,7 +128,7 @@ internal sealed class PlacementAdvisor
     }
 
     // The catalog would accept a change that takes the rows out of their super region, so that is checked here.
-    private bool IsAllowed(TableInfo table, TableLocality locality)
+    private bool IsAllowed(TableDescriptor table, TableLocality locality)
     {
         var (permitted, none) = (Domicile.RegionsOf(_database, table.HomeRegion), 0L);
         return (permitted.IsEmpty || (locality is TableLocality.Regional { Region: { } home } && permitted.Contains(home)))
@@ -136,7 +136,7 @@ internal sealed class PlacementAdvisor
     }
 
     // Negative if the calls would cost more.
-    private long SavingOf(Use use, TableInfo[] changed)
+    private long SavingOf(Use use, TableDescriptor[] changed)
     {
         var (calls, before, after) = (use.Calls, PriceOf(use.Calls, use.Tables), PriceOf(use.Calls, changed));
         if (after >= before)
@@ -150,7 +150,7 @@ internal sealed class PlacementAdvisor
     }
 
     // The least round trips of a call. One whose tables have one home is sent there whole.
-    private int PriceOf(TableCalls calls, TableInfo[] tables)
+    private int PriceOf(TableCalls calls, TableDescriptor[] tables)
     {
         var (homes, waitsForRegions) = (new HashSet<string>(StringComparer.Ordinal), false);
         foreach (var table in tables)
@@ -168,7 +168,7 @@ internal sealed class PlacementAdvisor
         return toHomes + (waitsForRegions && calls.Kind != TableCallKind.Step ? 1 : 0);
     }
 
-    private string ReasonForGlobal(TableInfo table, Use[] uses)
+    private string ReasonForGlobal(TableDescriptor table, Use[] uses)
     {
         var reads = uses.Where(use => !use.Calls.Written.Contains(table.Id));
         var written = uses.Sum(use => CommitsTo(table, use)) switch
@@ -182,17 +182,17 @@ internal sealed class PlacementAdvisor
             + $"{table.Spec.Name} came from other regions than {table.HomeRegion}, and it was {written}.";
     }
 
-    private string ReasonToMove(TableInfo[] tables, string home, Use[] uses) =>
+    private string ReasonToMove(TableDescriptor[] tables, string home, Use[] uses) =>
         $"{_evidence.InPeriod}, {Share(uses, calls => calls.Region == home)} of the reads and writes of "
         + $"{AmountText.Some(tables.Select(static table => table.Spec.Name))} came from {home}, and "
         + $"{Share(uses, calls => calls.Region == tables[0].HomeRegion)} from the home region {tables[0].HomeRegion}.";
 
     // The weight scales the calls of a node that has counted for a shorter time. It applies only to the round trips that a change adds.
-    private sealed class Use(TableCalls calls, TableInfo[] tables, double weight)
+    private sealed class Use(TableCalls calls, TableDescriptor[] tables, double weight)
     {
         public TableCalls Calls => calls;
 
-        public TableInfo[] Tables => tables;
+        public TableDescriptor[] Tables => tables;
 
         public double Weight => weight;
     }

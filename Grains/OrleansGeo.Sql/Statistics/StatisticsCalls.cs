@@ -66,20 +66,20 @@ internal sealed class StatisticsCalls(LiveReads reads)
             throw new SqlException(SqlStates.InvalidCatalogName, $"database \"{QualifiedNames.NameOf(database)}\" does not exist");
         }
 
-        TableInfo[] tables = [.. StoredSizes.TablesOf(view, database)];
+        TableDescriptor[] tables = [.. StoredSizes.TablesOf(view, database)];
         await MeasureAsync(tables, () => view.Tables.Values.Select(static table => table.Info));
         return tables.Aggregate((long?)0, (sum, table) => sum + _sizes[table.Id].Total());
     }
 
     // A statement that needs a second measurement probably lists all tables or databases. So that one includes the others.
-    private async Task MeasureAsync(TableInfo[] needed, Func<IEnumerable<TableInfo>> others)
+    private async Task MeasureAsync(TableDescriptor[] needed, Func<IEnumerable<TableDescriptor>> others)
     {
         if (Array.TrueForAll(needed, table => _sizes.ContainsKey(table.Id)))
         {
             return;
         }
 
-        TableInfo[] tables = [.. needed.Concat(_sizes.Count == 0 ? [] : others()).DistinctBy(static table => table.Id)];
+        TableDescriptor[] tables = [.. needed.Concat(_sizes.Count == 0 ? [] : others()).DistinctBy(static table => table.Id)];
         foreach (var (table, size) in tables.Zip(await StoredSizes.MeasureAsync(reads.Run.Core, reads.Nodes, tables)))
         {
             _sizes.TryAdd(table.Id, size);

@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 internal static class StoredSizes
 {
     /// <summary>Returns the sizes of tables, in their order.</summary>
-    public static async Task<ImmutableArray<TableBytes>> MeasureAsync(GatewayServices core, NodePoll nodes, TableInfo[] tables)
+    public static async Task<ImmutableArray<TableBytes>> MeasureAsync(GatewayServices core, NodePoll nodes, TableDescriptor[] tables)
     {
         var indexes = from table in tables
                       from index in table.IndexStates.Select(static one => one.Id).Prepend(TableKeys.PrimaryIndex)
@@ -26,13 +26,13 @@ internal static class StoredSizes
             table.Spec.Name, BytesOf(table, TableKeys.PrimaryIndex),
             [.. table.Spec.Indexes.Zip(table.IndexStates, (index, state) => new IndexBytes(index.Name, BytesOf(table, state.Id)))]))];
 
-        long? BytesOf(TableInfo table, long index) => table.Partitions.Select(partition => new StoredIndex(partition.Id, index))
+        long? BytesOf(TableDescriptor table, long index) => table.Partitions.Select(partition => new StoredIndex(partition.Id, index))
             .Aggregate((long?)0, (sum, stored) =>
                 mayLackRanges && !Cover(core, stored, sizes[stored]) ? null : sum + sizes[stored].Sum(static one => one.Bytes));
     }
 
     /// <summary>Returns the tables of a database, by name.</summary>
-    public static IEnumerable<TableInfo> TablesOf(SystemView view, string database) => view.Tables
+    public static IEnumerable<TableDescriptor> TablesOf(SystemView view, string database) => view.Tables
         .Where(one => one.Key.Database == database).Select(static one => one.Value.Info)
         .Where(static table => table.Spec.Kind == RecordKind.Table)
         .Where(static table => !SequenceObjects.Is(table.Spec) && !UnfinishedTables.IsUnlisted(table.Spec.Name));

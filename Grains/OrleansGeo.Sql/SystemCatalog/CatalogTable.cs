@@ -11,7 +11,7 @@ internal sealed class CatalogTable : CatalogRelation
 
     private readonly bool _isForDump;
 
-    public CatalogTable(TableInfo info, ObjectOids oids, bool isForDump) : base(
+    public CatalogTable(TableDescriptor info, ObjectOids oids, bool isForDump) : base(
         ObjectOids.Of(info.Identity), QualifiedNames.SchemaOf(info.Spec.Name), QualifiedNames.LocalOf(info.Spec.Name), RelationKind.Table)
     {
         _isForDump = isForDump;
@@ -43,7 +43,7 @@ internal sealed class CatalogTable : CatalogRelation
         Triggers = [.. CatalogTrigger.Of(this, info, oids)];
     }
 
-    public TableInfo Info { get; }
+    public TableDescriptor Info { get; }
 
     public TableSpec Spec { get; }
 
@@ -61,7 +61,7 @@ internal sealed class CatalogTable : CatalogRelation
     public bool HasTriggers => !Spec.ForeignKeys.IsEmpty || !Info.Referrers.IsEmpty || !Triggers.IsEmpty;
 
     /// <summary>Returns the attnum of the column at a position. A dropped column leaves a gap in the numbers, as in PostgreSQL.</summary>
-    public static int NumberOf(TableInfo table, int position)
+    public static int NumberOf(TableDescriptor table, int position)
     {
         var (id, hidden) = (table.ColumnIds[position], table.Spec.Columns.Take(position).Count(static column => column.Hidden));
         return table.Spec.Columns[position].Hidden ? FirstHiddenNumber - hidden

@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Binding;
 namespace OrleansGeo.Sql;
 
 /// <summary>A trigger as the system tables show it.</summary>
-internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableInfo Info, TriggerSpec Spec)
+internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableDescriptor Info, TriggerSpec Spec)
 {
     public const long TableOid = 2620;
 
@@ -19,7 +19,7 @@ internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableInfo
     public string Timing => StoredTriggers.TimingOf(Info, Spec);
 
     /// <summary>Returns those of a table or view.</summary>
-    public static IEnumerable<CatalogTrigger> Of(CatalogRelation table, TableInfo info, ObjectOids oids) =>
+    public static IEnumerable<CatalogTrigger> Of(CatalogRelation table, TableDescriptor info, ObjectOids oids) =>
         info.Spec.Triggers.Select(trigger => new CatalogTrigger(oids.Take(info, $"trigger {trigger.Id}"), table, info, trigger));
 
     /// <summary>It depends only on its table and on its function.</summary>

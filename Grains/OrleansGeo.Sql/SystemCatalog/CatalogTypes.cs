@@ -11,11 +11,11 @@ internal sealed class CatalogTypes
     public const long TableOid = 1247;
 
     private readonly DatabaseObjects _objects;
-    private readonly List<TableInfo> _records;
+    private readonly List<TableDescriptor> _records;
     private readonly Dictionary<long, BuiltInType> _byOid;
     private readonly Dictionary<(string Schema, string Name), DefinedType> _byName;
 
-    public CatalogTypes(DatabaseObjects objects, IEnumerable<TableInfo> records)
+    public CatalogTypes(DatabaseObjects objects, IEnumerable<TableDescriptor> records)
     {
         (_objects, _records) = (objects, [.. records]);
         All = [.. _records.Select(static record => TypeRecords.Of(record)!)];

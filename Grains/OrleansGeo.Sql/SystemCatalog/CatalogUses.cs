@@ -11,17 +11,17 @@ internal sealed class CatalogUses(DatabaseObjects objects)
         where dependent is not null && referenced is not null
         select new CatalogDependency(dependent.Value, referenced.Value, 'n');
 
-    private IEnumerable<CatalogAddress?> IndexesWith(TableInfo user, ObjectUse use) =>
+    private IEnumerable<CatalogAddress?> IndexesWith(TableDescriptor user, ObjectUse use) =>
         from index in TableOf(user).Indexes
         where ObjectUses.IndexesWith(user, use).Contains(index.Spec)
         select (CatalogAddress?)new CatalogAddress(CatalogDependencies.Classes, index.Oid);
 
-    private CatalogAddress? AddressOfNeeded(TableInfo needed, ObjectUse use) =>
+    private CatalogAddress? AddressOfNeeded(TableDescriptor needed, ObjectUse use) =>
         ObjectUses.IsOfSerial(use, needed) && objects.SerialOf(use.Record, use.Part) is { } serial
             ? new CatalogAddress(CatalogDependencies.Classes, serial.Oid)
             : AddressOf(needed, use.Part);
 
-    private CatalogAddress? AddressOfUser(TableInfo user, ObjectUse use) => use.User switch
+    private CatalogAddress? AddressOfUser(TableDescriptor user, ObjectUse use) => use.User switch
     {
         UserKind.Trigger => objects.TriggersByTable[ObjectOids.Of(user.Identity)].First(one => one.Spec.Id == use.UserId).Address,
         UserKind.Check => AddressOfCheck(user, ObjectUses.CheckOf(user, use.UserId).Name),
@@ -31,18 +31,18 @@ internal sealed class CatalogUses(DatabaseObjects objects)
     };
 
     // Null for a check that is still being added.
-    private CatalogAddress? AddressOfCheck(TableInfo user, string name) =>
+    private CatalogAddress? AddressOfCheck(TableDescriptor user, string name) =>
         TableOf(user).Constraints.FirstOrDefault(one => one.Name == name) is { } check
             ? new(CatalogDependencies.Constraints, check.Oid)
             : null;
 
-    private CatalogAddress AddressOfDefault(TableInfo user, int column) =>
+    private CatalogAddress AddressOfDefault(TableDescriptor user, int column) =>
         new(CatalogDependencies.Defaults, objects.Defaults.First(one => one.Column == TableOf(user).ColumnWithId(column)).Oid);
 
-    private CatalogTable TableOf(TableInfo record) => (CatalogTable)objects.RelationsByOid[ObjectOids.Of(record.Identity)];
+    private CatalogTable TableOf(TableDescriptor record) => (CatalogTable)objects.RelationsByOid[ObjectOids.Of(record.Identity)];
 
     // Null for an object that no system table lists.
-    private CatalogAddress? AddressOf(TableInfo record, int part) => record.Spec.Kind switch
+    private CatalogAddress? AddressOf(TableDescriptor record, int part) => record.Spec.Kind switch
     {
         RecordKind.Table => AddressInTable(ObjectOids.Of(record.Identity), part),
         RecordKind.View => new CatalogAddress(CatalogDependencies.Classes, ObjectOids.Of(record.Identity), part),

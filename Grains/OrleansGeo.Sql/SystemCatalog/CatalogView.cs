@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>A view of CREATE VIEW, as the system tables show it. Its query is bound when its columns are first needed.</summary>
 /// <param name="info">Its record.</param>
 /// <param name="newCatalog">Returns the objects of its database for the binder.</param>
-internal sealed class CatalogView(TableInfo info, Func<StoreCatalog> newCatalog) : CatalogRelation(
+internal sealed class CatalogView(TableDescriptor info, Func<StoreCatalog> newCatalog) : CatalogRelation(
     ObjectOids.Of(info.Identity), QualifiedNames.SchemaOf(info.Spec.Name), QualifiedNames.LocalOf(info.Spec.Name), RelationKind.View)
 {
     private const long Rules = 2618;
@@ -15,7 +15,7 @@ internal sealed class CatalogView(TableInfo info, Func<StoreCatalog> newCatalog)
     private readonly Lazy<(IReadOnlyList<SqlType>? Types, ImmutableArray<int>? Positions)> _bound =
         new(() => Bind(info, newCatalog()), LazyThreadSafetyMode.PublicationOnly);
 
-    public TableInfo Info => info;
+    public TableDescriptor Info => info;
 
     public ViewSpec Spec => info.Spec.View!;
 
@@ -69,7 +69,7 @@ internal sealed class CatalogView(TableInfo info, Func<StoreCatalog> newCatalog)
         Spec.Columns.Select((column, i) => new CatalogColumn(this, i + 1, column.Name, _bound.Value.Types?[i] ?? SqlType.Text));
 
     // A view that was brought back may not fit its tables any more. It must not make the system tables fail.
-    private static (IReadOnlyList<SqlType>?, ImmutableArray<int>?) Bind(TableInfo info, StoreCatalog catalog)
+    private static (IReadOnlyList<SqlType>?, ImmutableArray<int>?) Bind(TableDescriptor info, StoreCatalog catalog)
     {
         try
         {

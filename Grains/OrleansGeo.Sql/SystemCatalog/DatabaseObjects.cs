@@ -65,7 +65,7 @@ internal sealed class DatabaseObjects
     public IReadOnlyList<BuiltInObject> Schemas => field ??= ListSchemas();
 
     /// <summary>The records of all kinds.</summary>
-    public IEnumerable<TableInfo> Records => Enum.GetValues<RecordKind>().SelectMany(Stored);
+    public IEnumerable<TableDescriptor> Records => Enum.GetValues<RecordKind>().SelectMany(Stored);
 
     public IReadOnlyList<CatalogTable> Tables => _tables.Value;
 
@@ -205,23 +205,23 @@ internal sealed class DatabaseObjects
         ];
     }
 
-    private IEnumerable<TableInfo> Stored(bool areSequences) =>
+    private IEnumerable<TableDescriptor> Stored(bool areSequences) =>
         Stored(RecordKind.Table).Where(table => SequenceObjects.Is(table.Spec) == areSequences);
 
-    private IEnumerable<TableInfo> Stored(RecordKind kind) => _records.Values.Select(static table => table.Info)
+    private IEnumerable<TableDescriptor> Stored(RecordKind kind) => _records.Values.Select(static table => table.Info)
         .Where(table => table.Database == _database && !UnfinishedTables.IsName(table.Spec.Name))
         .Where(table => !TemporaryNames.IsTable(table.Spec.Name) || QualifiedNames.SchemaOf(table.Spec.Name) == _temporary)
         .Where(table => table.Spec.Kind == kind).OrderBy(static table => table.Id);
 
     private StoreCatalog ForQueries() => ForQueries(SearchPath.Of(null, user: "", _spec!.Schemas, _temporary));
 
-    private CatalogSequence SequenceOf(TableInfo sequence) => new(
+    private CatalogSequence SequenceOf(TableDescriptor sequence) => new(
         ObjectOids.Of(sequence.Identity), sequence.Spec.Name, sequence.Spec.Columns[0], () => OwnerOf(sequence))
     {
         Comment = sequence.Spec.Comment,
     };
 
-    private CatalogColumn? OwnerOf(TableInfo sequence) =>
+    private CatalogColumn? OwnerOf(TableDescriptor sequence) =>
         Graph.OwnersOf(ObjectId.Of(sequence)).Select(owner => TablesById[owner.Record.Id].Columns[owner.Position]).FirstOrDefault();
 
     private IEnumerable<CatalogConstraint> ListForeignKeys(ObjectOids oids) =>

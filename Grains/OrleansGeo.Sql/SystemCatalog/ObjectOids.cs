@@ -22,7 +22,7 @@ internal sealed class ObjectOids
     /// Returns the oid of a part of a table. Not all parts have an id, so it is a hash (FNV-1a). After a collision it takes the next free
     /// number; so call this for older tables first.
     /// </summary>
-    public long Take(TableInfo table, string part) => Take($"{table.Identity} {part}");
+    public long Take(TableDescriptor table, string part) => Take($"{table.Identity} {part}");
 
     /// <summary>Does the same for any object that a text identifies.</summary>
     public long Take(string name)

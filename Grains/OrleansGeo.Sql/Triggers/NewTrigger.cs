@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 internal sealed class NewTrigger
 {
     private readonly TableDraft _draft;
-    private readonly TableInfo _table;
+    private readonly TableDescriptor _table;
     private readonly CreateTriggerStatement _create;
     private readonly SortedSet<int> _usedColumns = [];
 
@@ -47,7 +47,7 @@ internal sealed class NewTrigger
     public ImmutableArray<ObjectUse> Uses { get; }
 
     /// <summary>The record of its function.</summary>
-    public TableInfo Function { get; }
+    public TableDescriptor Function { get; }
 
     private static SqlException Invalid(string message, int offset) => new(SqlStates.InvalidObjectDefinition, message, offset);
 

@@ -67,7 +67,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
 
     public void Dispose() => _queue.Dispose();
 
-    private void RequireUnchanged(TableInfo table, SqlValue handle)
+    private void RequireUnchanged(TableDescriptor table, SqlValue handle)
     {
         if (!handle.IsNull && RowHandles.KeyOf(handle) is var key && RowMapper.TryKey(table, key, out var name) is null
             && new RowLocations(table, key, name).Places.Any(calls.HaveWritten))

@@ -10,7 +10,7 @@ internal static class StoredTriggers
 {
     public static string WordOf(TriggerEvent kind) => $"{kind}".ToUpperInvariant();
 
-    public static string TimingOf(TableInfo table, TriggerSpec trigger) =>
+    public static string TimingOf(TableDescriptor table, TriggerSpec trigger) =>
         table.Spec.View is not null ? "INSTEAD OF" : trigger.IsBefore ? "BEFORE" : "AFTER";
 
     public static string LevelOf(TriggerSpec trigger) => trigger.IsForRows ? "ROW" : "STATEMENT";
@@ -19,7 +19,7 @@ internal static class StoredTriggers
     public static bool NeedsRows(TriggerSpec trigger) => trigger.IsForRows || trigger.HasTransitionTables();
 
     /// <summary>Returns the value for <see cref="SqlTable.Triggers"/>.</summary>
-    public static ImmutableArray<(TriggerEvent, bool, bool)> KindsOf(TableInfo table) => table.Spec.Triggers.IsEmpty ? []
+    public static ImmutableArray<(TriggerEvent, bool, bool)> KindsOf(TableDescriptor table) => table.Spec.Triggers.IsEmpty ? []
         : [.. table.Spec.Triggers.SelectMany(one => one.Events.Where(one.IsFiredBy).Select(kind => (kind, one.IsBefore, NeedsRows(one))))];
 
     /// <summary>Returns the triggers that a change fires if their conditions hold, in their order.</summary>
@@ -38,23 +38,23 @@ internal static class StoredTriggers
             ? Enumerable.Range(0, update.Table.ColumnIds.Length)
             : update.Columns;
 
-    public static ObjectUse UseOfFunction(TableInfo table, TriggerSpec trigger) =>
+    public static ObjectUse UseOfFunction(TableDescriptor table, TriggerSpec trigger) =>
         table.Spec.Uses.First(use => (use.User, use.UserId) == (UserKind.Trigger, trigger.Id) && use.Record != table.Identity);
 
     /// <summary>Returns the function of a trigger.</summary>
     /// <exception cref="StoreFailedException">The table is older than the catalog, in which the function is dropped.</exception>
-    public static SqlRoutine FunctionOf(TableInfo table, TriggerSpec trigger, ObjectGraph objects) =>
+    public static SqlRoutine FunctionOf(TableDescriptor table, TriggerSpec trigger, ObjectGraph objects) =>
         FindFunction(table, trigger, objects) ?? throw new StoreFailedException(GatewayServices.Outdated);
 
     /// <summary>Does the same, but returns null if it is dropped.</summary>
-    public static SqlRoutine? FindFunction(TableInfo table, TriggerSpec trigger, ObjectGraph objects)
+    public static SqlRoutine? FindFunction(TableDescriptor table, TriggerSpec trigger, ObjectGraph objects)
     {
         var use = UseOfFunction(table, trigger);
         return StoredRoutines.In(objects.FindRecord(use.Record)?.Spec).FirstOrDefault(one => one.Id == use.Part);
     }
 
     /// <summary>Returns the columns of a table as its triggers see them.</summary>
-    public static SqlTable Describe(TableInfo table)
+    public static SqlTable Describe(TableDescriptor table)
     {
         var columns = table.Spec.Columns.Select(static one =>
             new SqlColumn(one.Name, RowLayout.TypeOf(one).WithDomain, IsNullable: true) { IsHidden = one.Hidden });
@@ -62,15 +62,15 @@ internal static class StoredTriggers
     }
 
     /// <summary>True for a column that gets its value only after the BEFORE triggers.</summary>
-    public static bool IsComputed(TableInfo table, int position) => RowLayout.Of(table) is var layout
+    public static bool IsComputed(TableDescriptor table, int position) => RowLayout.Of(table) is var layout
         && (layout.IsGenerated(position) || (layout.Regions is { IsComputed: true } regions && regions.Position == position));
 
     /// <summary>Returns a stored condition with the present names of its columns.</summary>
-    public static string TextOf(string condition, TableInfo table) => TriggerCondition.ReplaceColumns(
+    public static string TextOf(string condition, TableDescriptor table) => TriggerCondition.ReplaceColumns(
         condition,
         id => Identifiers.Quote(table.Spec.Columns[table.ColumnIds.IndexOf(int.Parse(id.Text, CultureInfo.InvariantCulture))].Name));
 
     /// <inheritdoc cref="TriggerCondition.Bind"/>
-    public static Expression Bind(string condition, TableInfo table) =>
+    public static Expression Bind(string condition, TableDescriptor table) =>
         TriggerCondition.Bind(SchemaExpressions.Parse(TextOf(condition, table)), Describe(table), new());
 }

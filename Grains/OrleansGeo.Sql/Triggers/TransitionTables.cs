@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql;
 
 /// <summary>The names of the transition tables of a trigger, and the table whose columns they have. Plans depend on it. Pure.</summary>
-internal sealed record TransitionNames(TableInfo Table, string? Old, string? New)
+internal sealed record TransitionNames(TableDescriptor Table, string? Old, string? New)
 {
     /// <summary>Returns null for another name. A plan has no rows, so each run takes them from its statement.</summary>
     public SystemTable? Find(string name)

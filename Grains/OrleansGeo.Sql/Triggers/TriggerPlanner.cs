@@ -82,14 +82,14 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
         SqlStates.DuplicateObject,
         $"trigger \"{name.Text}\" for table \"{QualifiedNames.LocalOf(table.Name)}\" already exists", name.Offset);
 
-    private static DefinitionStep.OnDefinition StepOf(TableInfo table, TableSpec next, string action) =>
+    private static DefinitionStep.OnDefinition StepOf(TableDescriptor table, TableSpec next, string action) =>
         new(new(table, next with { Triggers = next.Triggers.Sort(s_byName) }), action);
 
     private static int CharsOf(TriggerSpec trigger) =>
         (trigger.Condition?.Length ?? 0) + trigger.Arguments.Sum(static one => 1 + one.Length);
 
     // Its function shows that the cluster has the version 3.
-    private void Create(TableInfo table, CreateTriggerStatement create, TriggerSpec? former)
+    private void Create(TableDescriptor table, CreateTriggerStatement create, TriggerSpec? former)
     {
         var id = former?.Id ?? 1 + table.Spec.Triggers.Select(static one => one.Id).DefaultIfEmpty().Max();
         var trigger = new NewTrigger(new(catalog, table.Spec, context), create, id);

@@ -40,7 +40,7 @@ internal sealed class NewView
     public ImmutableArray<PlanColumn> Results { get; }
 
     /// <summary>The records that the query names.</summary>
-    public ImmutableArray<TableInfo> Sources { get; }
+    public ImmutableArray<TableDescriptor> Sources { get; }
 
     public ImmutableArray<ObjectUse> Uses { get; }
 
@@ -75,7 +75,7 @@ internal sealed class NewView
         }
     }
 
-    private TableInfo RecordOf(NamedObject named) =>
+    private TableDescriptor RecordOf(NamedObject named) =>
         _catalog.InfoOf(named.Routine is { } routine ? StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name) : named.StoredName!);
 
     private IEnumerable<ObjectUse> UsesOf(NamedObject named)

@@ -24,12 +24,14 @@ internal static class StoredViews
             select (routine.Schema, routine.Syntax.Name, use.Part);
         return table with { View = table.View! with { Routines = routines.ToHashSet() }, Triggers = StoredTriggers.KindsOf(view.Info) };
 
-        TableInfo Then(TableInfo today) => catalog.Past is not { } past || today.Spec.Kind is not (RecordKind.Table or RecordKind.View)
+        TableDescriptor Then(TableDescriptor today) =>
+            catalog.Past is not { } past || today.Spec.Kind is not (RecordKind.Table or RecordKind.View)
             ? today : past.DefinitionOf(catalog.View.Tables[(today.Database, today.Spec.Name)]);
     }
 
     /// <summary>Returns the tables that have the rows of a table or view. It looks them up, so that kept plans follow them.</summary>
-    public static IEnumerable<TableInfo> TablesOf(TableInfo relation, StoreCatalog catalog) => relation.Spec.View is null ? [relation]
+    public static IEnumerable<TableDescriptor> TablesOf(TableDescriptor relation, StoreCatalog catalog) =>
+        relation.Spec.View is null ? [relation]
         : ObjectGraph.Of(catalog.View, relation.Database).SourcesOf(relation).Where(static one => one.Spec.Kind == RecordKind.Table)
             .Select(table => StoreCatalog.InfoOf(catalog.FindTable(table.Spec.Name)!));
 
@@ -62,7 +64,7 @@ internal static class StoredViews
         return false;
     }
 
-    private static bool UsesTableOf(TableInfo view, StoreCatalog catalog, PartPlan plan)
+    private static bool UsesTableOf(TableDescriptor view, StoreCatalog catalog, PartPlan plan)
     {
         var used = plan.Queries.SelectMany(static query => query.Plan.Descendants())
             .Select(static node => (node as ScanNode)?.Table ?? (node as InsertNode)?.Table).OfType<SqlTable>()

@@ -14,7 +14,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
     };
 
     /// <summary>Returns the position of a column of a view.</summary>
-    public static int PositionOf(TableInfo view, Identifier column)
+    public static int PositionOf(TableDescriptor view, Identifier column)
     {
         var position = view.Spec.View!.Columns.ToList().FindIndex(one => one.Name == column.Text);
         if (position < 0)
@@ -47,13 +47,13 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
     private static SqlException NotView(TableSyntax name) =>
         new(SqlStates.WrongObjectType, $"\"{name.Name.Text}\" is not a view", name.Offset);
 
-    private static TableSpec WithColumn(TableInfo view, Identifier name, Func<ViewColumn, ViewColumn> change)
+    private static TableSpec WithColumn(TableDescriptor view, Identifier name, Func<ViewColumn, ViewColumn> change)
     {
         var (columns, position) = (view.Spec.View!.Columns, PositionOf(view, name));
         return view.Spec with { View = view.Spec.View with { Columns = columns.SetItem(position, change(columns[position])) } };
     }
 
-    private TableInfo? Find(TableSyntax name)
+    private TableDescriptor? Find(TableSyntax name)
     {
         if (catalog.IsView(name))
         {
@@ -110,7 +110,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
         return stored;
     }
 
-    private void Replace(TableInfo old, NewView view)
+    private void Replace(TableDescriptor old, NewView view)
     {
         var (tables, before) = (catalog.ForQueries(), old.Spec.View!.Columns);
         var results = StoredViews.TryBind(tables.FindTable(old.Spec.Name)!, tables) ?? view.Results;
@@ -150,7 +150,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
         }
     }
 
-    private void Comment(TableInfo view, CommentStatement comment)
+    private void Comment(TableDescriptor view, CommentStatement comment)
     {
         var next = comment.Part is { } name ? WithColumn(view, name, column => column with { Comment = comment.Comment })
             : view.Spec with { Comment = comment.Comment };
@@ -199,7 +199,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
         }
     }
 
-    private void Rename(TableInfo view, string schema, Identifier name)
+    private void Rename(TableDescriptor view, string schema, Identifier name)
     {
         var stored = QualifiedNames.Join(schema, name.Text);
         var planner = new AlterTablePlanner(new(new(catalog, view.Spec, context), plan));

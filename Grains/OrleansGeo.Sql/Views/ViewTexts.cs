@@ -11,10 +11,10 @@ namespace OrleansGeo.Sql;
 /// </summary>
 /// <param name="view">The definition.</param>
 /// <param name="find">Returns the record with an identity, or null.</param>
-internal sealed class ViewTexts(ViewSpec view, Func<long, TableInfo?> find)
+internal sealed class ViewTexts(ViewSpec view, Func<long, TableDescriptor?> find)
 {
     /// <summary>Tells whether a table or view needs no schema before its name.</summary>
-    public Func<TableInfo, bool> IsOnPath { get; init; } = static _ => false;
+    public Func<TableDescriptor, bool> IsOnPath { get; init; } = static _ => false;
 
     // The keywords and names of the query. A name without quotes finds a column in any case.
     private HashSet<string> Words => field ??= Lexer.Split(view.Query)
@@ -22,7 +22,7 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableInfo?> find)
         .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the columns of a table or view that an alias can name.</summary>
-    public static IEnumerable<ColumnAlias> VisibleColumnsOf(TableInfo record) => record.Spec.View is { } other
+    public static IEnumerable<ColumnAlias> VisibleColumnsOf(TableDescriptor record) => record.Spec.View is { } other
         ? other.Columns.Select(static (column, i) => new ColumnAlias(i + 1, column.Name))
         : record.Spec.Columns.Zip(record.ColumnIds).Where(static one => !one.First.Hidden)
             .Select(static one => new ColumnAlias(one.Second, one.First.Name));
@@ -66,7 +66,7 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableInfo?> find)
     }
 
     // A query of a WITH clause could hide a name without a schema.
-    private string NameOf(TableInfo record)
+    private string NameOf(TableDescriptor record)
     {
         var schema = QualifiedNames.SchemaOf(record.Spec.Name);
         var name = StoredRoutines.In(record.Spec) is [var routine, ..] ? routine.Syntax.Name : QualifiedNames.LocalOf(record.Spec.Name);
@@ -74,7 +74,7 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableInfo?> find)
             : $"{Identifiers.Quote(schema)}.{Identifiers.Quote(name)}";
     }
 
-    private string AliasOf(ViewName name, TableInfo record)
+    private string AliasOf(ViewName name, TableDescriptor record)
     {
         if (name.Alias is null)
         {

@@ -12,7 +12,7 @@ internal static class CurrentValues
     /// <summary>Returns the value of the sequence of a column; for no table, that of the last nextval.</summary>
     /// <exception cref="SqlException">There is none, or it is not known.</exception>
     /// <exception cref="StoreFailedException">The statement must restart with the values of its session.</exception>
-    public static long Find(PartRequest request, SystemView view, TableInfo? table, int column)
+    public static long Find(PartRequest request, SystemView view, TableDescriptor? table, int column)
     {
         var ofSession = request.Whole.Sql.Connection?.CurrentValues;
         var known = ofSession ?? request.Part.Inner?.Caller.Site.Stack.Session.Taken ?? SqlSequenceValues.None;
@@ -41,7 +41,7 @@ internal static class CurrentValues
         StatementRestart.For(StatementNeeds.CurrentValues, "currval and lastval need a connection to the SQL port of a node");
 
     /// <summary>Returns the result of <see cref="Find"/> from some values; null if they lack it.</summary>
-    public static SqlSequenceValue? In(SqlSequenceValues values, TableInfo? table, int column) =>
+    public static SqlSequenceValue? In(SqlSequenceValues values, TableDescriptor? table, int column) =>
         table is null ? values.Items.FirstOrDefault(static one => one.IsLast) : values.Find(table.Identity, table.ColumnIds[column]);
 
     private static bool Exists(ObjectGraph objects, SqlSequenceValue value) => objects.FindSequence(value.Table) is not null

@@ -33,7 +33,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
 
     public static bool IsBlockMark(GeoResult<SqlResults> found) => found.Error?.Facts?.ContainsKey(BlockFact) == true;
 
-    public static Key AnchorOf(PartRequest request, TableInfo table)
+    public static Key AnchorOf(PartRequest request, TableDescriptor table)
     {
         var partition = table.Spec.Locality is TableLocality.RegionalByRow byRow
             && (NamedRegion(request.Whole.Sql.Parameters, table, byRow.As) ?? request.RecordRegion) is { } region
@@ -80,7 +80,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     }
 
     /// <summary>Returns the answer to a request that was executed when its table had other partitions; null if it was not.</summary>
-    public async Task<GeoResult<SqlResults>?> FindEarlierAsync(PartRequest request, TableInfo table)
+    public async Task<GeoResult<SqlResults>?> FindEarlierAsync(PartRequest request, TableDescriptor table)
     {
         var now = AnchorOf(request, table);
         request.Scope.AddTable(table);
@@ -112,7 +112,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     /// <summary>Returns the answer to a request that cannot be executed now, if it was executed before; else null.</summary>
     public async Task<GeoResult<SqlResults>?> FindAnywhereAsync(PartRequest request)
     {
-        TableInfo table;
+        TableDescriptor table;
         try
         {
             var catalog = StoreCatalog.OfNames(core.View, request.Whole.Database, request.Whole.Sql.Connection);
@@ -127,12 +127,12 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     }
 
     /// <summary>Returns the answer to a request that was executed before; null if it was not.</summary>
-    public async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, TableInfo table) =>
+    public async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, TableDescriptor table) =>
         await FindEarlierAsync(request, table) ?? await FindAsync(request, AnchorOf(request, table), fenceVersion: 0);
 
     // This guesses where the rows are. A wrong guess adds a region to the commit, but every repetition must guess the same. So it uses no
     // plan and no column, which may change, but only the regions and their rule, whose changes leave an earlier table.
-    private static string? NamedRegion(ImmutableArray<Datum> parameters, TableInfo table, RegionRule? rule) => parameters
+    private static string? NamedRegion(ImmutableArray<Datum> parameters, TableDescriptor table, RegionRule? rule) => parameters
         .Take(NamingParametersMax).Where(static value => value.Type == DatumType.String)
         .Select(value => rule is null ? table.PartitionIn(value.AsString())?.Region
             : rule.Cases.FirstOrDefault(one => one.When.Any(test => test.Among.Contains(value)))?.Region)

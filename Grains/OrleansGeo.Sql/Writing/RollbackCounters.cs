@@ -22,7 +22,7 @@ internal sealed class RollbackCounters(GatewayServices core, TransactionState tr
     {
         var savepoints = transaction.Savepoints.All;
         var counters = savepoints.ConvertAll(savepoint => CounterIn(savepoint.Mark.Definitions));
-        var committed = CounterIn(ImmutableSortedDictionary<long, TableInfo>.Empty);
+        var committed = CounterIn(ImmutableSortedDictionary<long, TableDescriptor>.Empty);
         Key[] keys = [.. RewrittenCounters().Select(static counter => counter.Key), present.Key];
         var restart = LastRestartIn(transaction.Writes, keys);
         var stored = new List<SequenceCounter>(committed is null || restart is not null ? [] : [committed]);
@@ -55,7 +55,7 @@ internal sealed class RollbackCounters(GatewayServices core, TransactionState tr
         .Where(table => table.Identity == present.Table.Identity).Select(CounterOf).OfType<SequenceCounter>();
 
     // A successor has a higher id than the table that it replaces.
-    private SequenceCounter? CounterIn(ImmutableSortedDictionary<long, TableInfo> definitions)
+    private SequenceCounter? CounterIn(ImmutableSortedDictionary<long, TableDescriptor> definitions)
     {
         if (transaction.Draft is not CatalogDraft draft || present.Table.Lineage is not { } line || !draft.Has(present.Table.Id)
             || !draft.IsNew(present.Table.Id))
@@ -69,7 +69,7 @@ internal sealed class RollbackCounters(GatewayServices core, TransactionState tr
     }
 
     // Null if the column had no sequence or another one.
-    private SequenceCounter? CounterOf(TableInfo table)
+    private SequenceCounter? CounterOf(TableDescriptor table)
     {
         var position = table.ColumnIds.IndexOf(present.Table.ColumnIds[present.Position]);
         var generation = present.Table.Spec.Columns[present.Position].SequenceGeneration;

@@ -142,7 +142,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
         && state.Reads.Rows.GetValueOrDefault(written) is { IsAssumed: false } && state.Writes.ContainsKey(written);
 
     // An optimistic transaction, and one in a cluster that is being upgraded, locks only the rows.
-    private bool ConcernsKeys(TableInfo table, LockStrength strength) => state.Locks is not null
+    private bool ConcernsKeys(TableDescriptor table, LockStrength strength) => state.Locks is not null
         && (strength == LockStrength.KeyShare || (strength == LockStrength.Update && !table.Referrers.IsEmpty));
 
     private async ValueTask<GeoError?> LockNewRowsAsync(RequestState scope, List<(RowLocations Row, Key Place)> rows)
@@ -204,7 +204,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
 internal sealed class LockingReads(TransactionAccess reads, StatementLocks locks, RowLocking locking, LockStrength? strength)
     : IStoreReads, IFragmentReads
 {
-    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
+    public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
@@ -213,19 +213,20 @@ internal sealed class LockingReads(TransactionAccess reads, StatementLocks locks
         return await reads.FindAsync(search);
     }
 
-    public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches)
+    public async Task<FoundValue?[]> FindAllAsync(TableDescriptor table, List<RowSearch> searches)
     {
         using var read = locks.BeginRead(locking, strength);
         return await reads.FindAllAsync(table, searches);
     }
 
-    public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
+    public async Task<ImmutableArray<VersionedRow>> ReadAsync(
+        TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
         using var read = locks.BeginRead(locking, strength);
         return await reads.ReadAsync(table, keys, isOnlyCall);
     }
 
-    public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+    public async Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
         using var read = locks.BeginRead(locking, strength);
         return await reads.ScanAsync(table, scans, isOnlyCall);

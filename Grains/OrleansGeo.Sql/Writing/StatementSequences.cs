@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 /// <param name="transaction">Null for statements that write no table.</param>
 internal sealed class StatementSequences(PartRun run, TransactionAccess? transaction)
 {
-    public async Task<long[]> NextAsync(TableInfo table, int column, int count)
+    public async Task<long[]> NextAsync(TableDescriptor table, int column, int count)
     {
         var counter = new SequenceCounter(run.Core, table, column);
         if (RestartedNextOf(counter) is not { } next)
@@ -31,7 +31,7 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
     }
 
     /// <summary>Sets a sequence as setval does, or restarts it if the value is null.</summary>
-    public async Task<bool> SetAsync(TableInfo table, int column, long? value, bool isCalled)
+    public async Task<bool> SetAsync(TableDescriptor table, int column, long? value, bool isCalled)
     {
         var counter = new SequenceCounter(run.Core, table, column);
         run.Taken.Forget(table, column);
@@ -76,7 +76,7 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
     }
 
     /// <inheritdoc cref="SequenceCounter.ReadLastAsync"/>
-    public async Task<(long Last, bool IsCalled)> ReadAsync(TableInfo table, int column)
+    public async Task<(long Last, bool IsCalled)> ReadAsync(TableDescriptor table, int column)
     {
         var counter = new SequenceCounter(run.Core, table, column);
         if (RestartedNextOf(counter) is not null)

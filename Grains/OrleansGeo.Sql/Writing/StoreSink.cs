@@ -19,7 +19,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
     private const int StepRows = 128;
 
     // The results of currval, and of lastval without a table.
-    private HashSet<(TableInfo? Table, int Column, long Value)>? _shown;
+    private HashSet<(TableDescriptor? Table, int Column, long Value)>? _shown;
 
     // The number of changes of the statement that are applied already.
     private int _applied;
@@ -119,7 +119,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
     private static (int, RowChange)[] Numbered(IEnumerable<(int Index, RowChange Item)> changes, int first) =>
         [.. changes.Select(one => (first + one.Index, one.Item))];
 
-    private TableInfo InfoOf(SqlTable table) => statements.Large?.CurrentOf(StoreCatalog.InfoOf(table)) ?? StoreCatalog.InfoOf(table);
+    private TableDescriptor InfoOf(SqlTable table) => statements.Large?.CurrentOf(StoreCatalog.InfoOf(table)) ?? StoreCatalog.InfoOf(table);
 
     private ValueTask ApplyToChunkAsync(TransactionAccess chunk, RowChange[] changes) =>
         new StoreSink(run, thread, chunk, statements).ApplyAsync(changes);
@@ -209,7 +209,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
         }
     }
 
-    private async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
+    private async ValueTask<FoundValue?[]> FindToUpdateAsync(TableDescriptor table, ImmutableArray<Datum>[] keys)
     {
         var unobstructed = Unobstructed();
         if (keys.Length == 0)

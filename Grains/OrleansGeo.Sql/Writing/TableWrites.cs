@@ -11,7 +11,7 @@ namespace OrleansGeo.Sql;
 /// <param name="target">The table that gets the writes: the same, or its successor.</param>
 /// <param name="prepared">The statement.</param>
 /// <param name="isDivided">The writes may need several steps. Only within one step can two rows exchange unique values.</param>
-internal sealed class TableWrites(SqlTable described, TableInfo target, PreparedPart prepared, bool isDivided)
+internal sealed class TableWrites(SqlTable described, TableDescriptor target, PreparedPart prepared, bool isDivided)
 {
     private readonly RowLayout _layout = RowLayout.Of(target);
     private readonly List<StepWrite> _rows = new(1);
@@ -19,7 +19,7 @@ internal sealed class TableWrites(SqlTable described, TableInfo target, Prepared
     private long _bytes;
     private int _position;
 
-    public TableInfo Table => _layout.Table;
+    public TableDescriptor Table => _layout.Table;
 
     public bool IsDivided => isDivided;
 

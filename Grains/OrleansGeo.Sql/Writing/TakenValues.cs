@@ -20,7 +20,7 @@ internal sealed class TakenValues
     public void BeginAttempt() => _attempt++;
 
     /// <summary>Returns up to a number of values that this attempt has not used yet.</summary>
-    public long[] Reuse(TableInfo table, int column, int count)
+    public long[] Reuse(TableDescriptor table, int column, int count)
     {
         var sequence = Find(table.Identity, column);
         long[] values = [.. sequence.Values.Skip(sequence.Used).Take(count)];
@@ -29,7 +29,7 @@ internal sealed class TakenValues
     }
 
     /// <summary>Adds new values, which this attempt uses after all earlier ones.</summary>
-    public void Add(TableInfo table, int column, long[] values)
+    public void Add(TableDescriptor table, int column, long[] values)
     {
         if (Find(table.Identity, column) is { WasSet: false } sequence && _kept < KeptMax)
         {
@@ -39,7 +39,7 @@ internal sealed class TakenValues
     }
 
     /// <summary>Keeps no more values of a sequence. The next attempt sets it again, and then it would give the same values twice.</summary>
-    public void Forget(TableInfo table, int column) => Sequences[(table.Identity, column)] = new() { WasSet = true };
+    public void Forget(TableDescriptor table, int column) => Sequences[(table.Identity, column)] = new() { WasSet = true };
 
     /// <summary>Returns the values for another execution: the table, column, first value, step and count of each run.</summary>
     public string Export() => string.Join(' ', Sequences.OrderBy(static one => one.Key)

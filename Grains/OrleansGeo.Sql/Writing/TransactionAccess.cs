@@ -21,7 +21,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     private readonly OpenReads _reads;
     private readonly TransactionState _state;
     private readonly string _caller;
-    private readonly ImmutableArray<TableInfo> _truncated;
+    private readonly ImmutableArray<TableDescriptor> _truncated;
     private readonly bool _mayFollowCascade;
     private readonly bool _insertsByMerge;
     private bool _mayLeave;
@@ -122,7 +122,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     }
 
     /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
-    public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking, LockStrength strength)
+    public async Task<bool[]> LockAsync(TableDescriptor table, ImmutableArray<Datum>[] keys, RowLocking locking, LockStrength strength)
     {
         var rows = LocationsOf(table, keys);
         if (Locks is null && LockedRows is { } locked)
@@ -145,7 +145,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     }
 
     /// <summary>Locks rows that the statement has seen, and returns the stored form of each, or null.</summary>
-    public async ValueTask<FoundValue?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
+    public async ValueTask<FoundValue?[]> FindToUpdateAsync(TableDescriptor table, ImmutableArray<Datum>[] keys)
     {
         var rows = LocationsOf(table, keys);
         await LockAsync(rows, RowLocking.Wait, LockStrength.NoKeyUpdate);
@@ -157,7 +157,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         return await FindAsync(table, rows);
     }
 
-    public bool FindsStoredRows(TableInfo table, bool isOnlyCall) => true;
+    public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => true;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
@@ -177,17 +177,17 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         return row;
     }
 
-    public async Task<FoundValue?[]> FindAllAsync(TableInfo table, List<RowSearch> searches) =>
+    public async Task<FoundValue?[]> FindAllAsync(TableDescriptor table, List<RowSearch> searches) =>
         await FindAsync(table, [.. searches.Select(search => new RowLocations(table, search.Values, search.Name))]);
 
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(
-        TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
+        TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
         var found = await FindAsync(table, LocationsOf(table, keys.AsSpan()));
         return [.. keys.Zip(found, (key, row) => row is null ? null : RowMapper.ToRow(table, key, row)).OfType<VersionedRow>()];
     }
 
-    public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+    public async Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
         NoteRead(table);
         if (scans.All(scan => IsOfKey(table, scan)))
@@ -311,15 +311,15 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         new SqlCommit(_core, _rows, _scope, _state) { Locks = Locks?.Transaction }.RunAsync(name, anchor);
 
     // A key is cheaper to check at the commit than a span.
-    private static bool IsOfKey(TableInfo table, ScanRequest scan) =>
+    private static bool IsOfKey(TableDescriptor table, ScanRequest scan) =>
         scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length;
 
     // A key that names a wrong region has no row.
-    private static RowLocations? LocationsOf(TableInfo table, ImmutableArray<Datum> key) =>
+    private static RowLocations? LocationsOf(TableDescriptor table, ImmutableArray<Datum> key) =>
         (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error) is null
             ? new(table, key, name) : null;
 
-    private static RowLocations?[] LocationsOf(TableInfo table, ReadOnlySpan<ImmutableArray<Datum>> keys)
+    private static RowLocations?[] LocationsOf(TableDescriptor table, ReadOnlySpan<ImmutableArray<Datum>> keys)
     {
         var rows = new RowLocations?[keys.Length];
         for (var i = 0; i < rows.Length; i++)
@@ -365,7 +365,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<FoundValue?[]> FindAsync(TableInfo table, RowLocations?[] rows)
+    private async ValueTask<FoundValue?[]> FindAsync(TableDescriptor table, RowLocations?[] rows)
     {
         NoteRead(table);
         if (IsBlind)
@@ -391,7 +391,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         return seen;
     }
 
-    private async Task RequireUnchangedAsync(TableInfo table, IEnumerable<RowLocations?> locked)
+    private async Task RequireUnchangedAsync(TableDescriptor table, IEnumerable<RowLocations?> locked)
     {
         var rows = locked.ToArray();
         foreach (var (row, newest) in rows.Zip(await FindAsync(table, rows)))
@@ -401,7 +401,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     }
 
     // Other columns may change until the commit, so it must not check this read.
-    private async Task RequireSameKeysAsync(TableInfo table, IEnumerable<RowLocations?> shared)
+    private async Task RequireSameKeysAsync(TableDescriptor table, IEnumerable<RowLocations?> shared)
     {
         var rows = shared.ToArray();
         using var read = Locks?.BeginRead(RowLocking.None, strength: null);
@@ -418,9 +418,9 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     private IEnumerable<Key> PlacesOf(StepWrite[] writes) =>
         writes.SelectMany(write => write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places);
 
-    private void NoteRead(TableInfo table) => (ShowsResults ? _state.RandomKeys : null)?.NoteRead(table);
+    private void NoteRead(TableDescriptor table) => (ShowsResults ? _state.RandomKeys : null)?.NoteRead(table);
 
-    private (ScanPageBuilder Page, KeySpan Span) Plan(TableInfo table, ScanRequest scan)
+    private (ScanPageBuilder Page, KeySpan Span) Plan(TableDescriptor table, ScanRequest scan)
     {
         Check(ScanPageBuilder.TryPlan(table, new(table.Database, table.Spec.Name), scan, _core.Host, out var page, out var span, out _));
         CheckIndex(page.ReadableFrom);
@@ -466,7 +466,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     }
 
     // A global table is read everywhere, so it does not show where the transaction belongs.
-    private void LeaveIfElsewhere(TableInfo table, IEnumerable<Key> places)
+    private void LeaveIfElsewhere(TableDescriptor table, IEnumerable<Key> places)
     {
         if (_mayLeave && table.Spec.Locality is not TableLocality.Global)
         {

@@ -227,7 +227,7 @@ internal abstract class SwarmFeature
     }
 
     /// <summary>The newest record of a table that any node knows.</summary>
-    protected TableInfo RecordOf(TableRef table) => Cluster.View.FindTable(table)!.Info;
+    protected TableDescriptor RecordOf(TableRef table) => Cluster.View.FindTable(table)!.Info;
 
     /// <summary>True if a write was executed. The answer to a repeated one may lack its rows, if their versions were collected.</summary>
     protected static bool TookEffect<T>(GeoResult<T> result)

@@ -17,7 +17,7 @@ public sealed class LeavingByRowTests
 
     public LeavingByRowTests() => _story.Host.Cluster.Residency.Marked = [Eu];
 
-    private TableInfo Record => _story.Host.NodeOf(new(1)).System.FindTable(Table)!.Info;
+    private TableDescriptor Record => _story.Host.NodeOf(new(1)).System.FindTable(Table)!.Info;
 
     [Theory]
     [InlineData(false)]

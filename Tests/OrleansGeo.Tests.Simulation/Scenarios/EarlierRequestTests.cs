@@ -175,7 +175,7 @@ public sealed class EarlierRequestTests
 
     private bool Knows(NodeId node) => Table(node).PartitionIn(Added) is not null;
 
-    private TableInfo Table(NodeId node) => _host.NodeOf(node).System.Tables[(s_table.Database, s_table.Table)].Info;
+    private TableDescriptor Table(NodeId node) => _host.NodeOf(node).System.Tables[(s_table.Database, s_table.Table)].Info;
 
     private void RunUntil(Func<bool> condition)
     {

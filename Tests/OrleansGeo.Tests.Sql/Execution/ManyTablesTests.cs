@@ -36,7 +36,7 @@ public sealed class ManyTablesTests
         Assert.InRange(context.WorkBytes, 1, Tables * Columns * WorkBytesPerColumnMax);
     }
 
-    private static TableInfo TableOf(int id)
+    private static TableDescriptor TableOf(int id)
     {
         var key = new ColumnSpec("id", DatumType.Int64) { Sequence = new() };
         var others = Enumerable.Range(1, Columns - 1)

@@ -10,7 +10,7 @@ public sealed class CatalogRecordTests
 {
     private static readonly HlcTimestamp s_version = HlcTimestamp.FromMillis(5);
 
-    private static readonly TableInfo s_plain = new(
+    private static readonly TableDescriptor s_plain = new(
         7, "app", new("items", [new("id", DatumType.String, false)], ["id"], new TableLocality.Regional()), [1], 1, "east",
         SurvivalGoal.Zone);
 

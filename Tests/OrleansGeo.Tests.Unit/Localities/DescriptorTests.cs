@@ -13,12 +13,12 @@ public sealed class DescriptorTests
     private static readonly CheckSpec s_check = new("positive", "n > 0");
     private static readonly ForeignKeySpec s_key = new("up", ["n"], "items", ["id"]) { Link = new([2], 7, [1]) };
 
-    private static readonly TableInfo s_plain = new(
+    private static readonly TableDescriptor s_plain = new(
         7, "app", new("items", [new("id", DatumType.Int64, false)], ["id"], new TableLocality.Regional()), [1], 1, "east",
         SurvivalGoal.Zone);
 
     // It has a value of every record that the old formats store.
-    private static readonly TableInfo s_released = s_plain with
+    private static readonly TableDescriptor s_released = s_plain with
     {
         Spec = s_plain.Spec with
         {
@@ -40,7 +40,7 @@ public sealed class DescriptorTests
         FormerLayouts = [new(new(1), 1, [])],
     };
 
-    private static readonly TableInfo s_newer = s_released with
+    private static readonly TableDescriptor s_newer = s_released with
     {
         Spec = s_released.Spec with
         {
@@ -52,7 +52,8 @@ public sealed class DescriptorTests
     };
 
     // Other properties must agree with these.
-    private static readonly string[] s_dependent = ["TableInfo.ColumnIds", "TableInfo.StoredExpiryColumnId", "TableExpiry.Column"];
+    private static readonly string[] s_dependent =
+        ["TableDescriptor.ColumnIds", "TableDescriptor.StoredExpiryColumnId", "TableExpiry.Column"];
 
     [Theory]
     [InlineData(false)]
@@ -94,7 +95,7 @@ public sealed class DescriptorTests
         Fuzz.Bytes(stored[^1], static bytes => SystemRecords.DecodeTable(bytes, default));
 
         static object Decode(byte[] bytes, object model) =>
-            model is TableInfo ? SystemRecords.DecodeTable(bytes, default).Info : SystemRecords.DecodeDatabase(bytes, default).Spec;
+            model is TableDescriptor ? SystemRecords.DecodeTable(bytes, default).Info : SystemRecords.DecodeDatabase(bytes, default).Spec;
     }
 
     // The hash of a request to create a database must be equal on nodes of this and the previous release.
@@ -107,7 +108,7 @@ public sealed class DescriptorTests
     public void The_descriptors_of_version_three_keep_their_bytes()
     {
         var records = VariantsOf(s_newer, "").OrderBy(static one => one.Path, StringComparer.Ordinal)
-            .Select(static one => SystemRecords.Encode((TableInfo)one.Value))
+            .Select(static one => SystemRecords.Encode((TableDescriptor)one.Value))
             .Concat(VariantsOf(s_database with { Schemas = ["sales"] }, "").OrderBy(static one => one.Path, StringComparer.Ordinal)
                 .Select(static one => SystemRecords.Encode(3, (DatabaseSpec)one.Value)));
         byte[] all = [.. records.Where(static record => record[1] == 3).SelectMany(static record => record)];
@@ -130,7 +131,7 @@ public sealed class DescriptorTests
     private static string GoldenFile([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "golden", "old-records.txt");
 
-    private static TableInfo Stored(TableInfo table) => SystemRecords.DecodeTable(SystemRecords.Encode(table), default).Info;
+    private static TableDescriptor Stored(TableDescriptor table) => SystemRecords.DecodeTable(SystemRecords.Encode(table), default).Info;
 
     // One property changes at a time, so that no other one chooses the format for it.
     private static void AssertStored<T>(T model, Func<T, T> store)
@@ -145,7 +146,9 @@ public sealed class DescriptorTests
         .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
         .Where(static one => one.CanWrite);
 
-    private static bool IsRecord(Type type) => type.Assembly == typeof(TableInfo).Assembly && type.IsClass && !IsLocality(type);
+    private static bool IsRecord(Type type) =>
+        (type.Assembly == typeof(TableDescriptor).Assembly || type.Assembly == typeof(TableSpec).Assembly) && type.IsClass
+        && !IsLocality(type);
 
     private static bool IsLocality(Type type) => type.IsAssignableTo(typeof(TableLocality));
 

@@ -8,11 +8,11 @@ namespace OrleansGeo.Tests.Unit.Localities;
 /// <summary>Writes to a unique index that is being filled, when rows already have equal values.</summary>
 public sealed class IncompleteIndexEntriesTests
 {
-    private static readonly TableInfo s_plain = new(
+    private static readonly TableDescriptor s_plain = new(
         7, "app", new("items", [new("id", DatumType.String, false), new("n", DatumType.Int64)], ["id"], new TableLocality.Regional()),
         [1, 2], 4, "east", SurvivalGoal.Zone);
 
-    private static readonly TableInfo s_table = IndexSteps.Set(
+    private static readonly TableDescriptor s_table = IndexSteps.Set(
         IndexSteps.Added(s_plain, new("by-n", ["n"], Unique: true), 9), new(9, IndexPhase.Filling));
 
     [Fact]

@@ -6,7 +6,7 @@ namespace OrleansGeo.Tests.Unit.Localities;
 /// <summary>Row locations in tables that are regional by row, and the plans of requests. These tests need no cluster.</summary>
 public sealed class PartitionTests
 {
-    private static readonly TableInfo s_table = TableOf(new("region"));
+    private static readonly TableDescriptor s_table = TableOf(new("region"));
     private static readonly RowRegions s_regions = RowLayout.Of(s_table).Regions!;
     private static readonly byte[] s_value = RowCodec.Encode([new(2, Datum.FromInt64(7))]);
 
@@ -71,7 +71,7 @@ public sealed class PartitionTests
     public void Recorded_refusal_with_a_position_outside_the_request_is_a_conflict(RefusalReason reason, int position, string code)
     {
         var request = new TransactionRequest(TransactionIsolation.Serializable, [], [], [new("t", Write(WriteKind.Merge, null))]);
-        var tables = new Dictionary<string, TableInfo> { ["t"] = s_table };
+        var tables = new Dictionary<string, TableDescriptor> { ["t"] = s_table };
         Assert.Null(PlannedRequest.TryMap(request, tables, new byte[16], null, out var placed));
         Assert.Equal(code, placed.ErrorOf(new(position, reason, HlcTimestamp.Zero) { IsRecorded = true }).Code);
     }
@@ -126,7 +126,7 @@ public sealed class PartitionTests
         Assert.False(counter.Note(Name("own"), new(7), new(7), 60_400));
     }
 
-    private static TableInfo TableOf(TableLocality.RegionalByRow locality) => new(
+    private static TableDescriptor TableOf(TableLocality.RegionalByRow locality) => new(
         7, "app",
         new(
             "t", [new("k", DatumType.String, Nullable: false), new("n", DatumType.Int64), new("region", DatumType.String, Nullable: false)],

@@ -8,7 +8,7 @@ public sealed class RowTests
 {
     private static readonly byte[] s_request = [.. Enumerable.Range(0, 16).Select(i => (byte)i)];
 
-    private static readonly TableInfo s_table = new(
+    private static readonly TableDescriptor s_table = new(
         9,
         "app",
         new(
@@ -88,7 +88,7 @@ public sealed class RowTests
         var big = Map(Write(WriteKind.Put, ("must", Datum.FromString(new('x', GeoLimits.LargeRowBytesMax)))), out _);
         Assert.Equal((GeoErrorKind.TooLarge, "row-too-large"), (big!.Kind, big.Code));
         var table = GatewaySetup.Spec;
-        var info = new TableInfo(3, "app", table, [1, 2, 3], 1, "east", SurvivalGoal.Zone);
+        var info = new TableDescriptor(3, "app", table, [1, 2, 3], 1, "east", SurvivalGoal.Zone);
         Assert.Equal("key-too-large", RowMapper.TryKey(info, GatewaySetup.Key(new('k', 5_000)), out _)!.Code);
         Assert.Null(RowMapper.TryKey(info, GatewaySetup.Key(new('k', 4_000)), out _));
     }

@@ -206,7 +206,7 @@ public sealed class BackupFormatTests
             Indexes = [new("byNote", ["lower(note)"], true)],
             Expiry = new("until", TimeSpan.FromMinutes(1)),
         };
-        return SystemRecords.Encode(new TableInfo(7, "shop", spec, [1, 2, 4, 5, 6], 3, "east", SurvivalGoal.Zone)
+        return SystemRecords.Encode(new TableDescriptor(7, "shop", spec, [1, 2, 4, 5, 6], 3, "east", SurvivalGoal.Zone)
         {
             Partitions = [new(7, "east")],
             IndexStates = [new(9, IndexPhase.Ready)],

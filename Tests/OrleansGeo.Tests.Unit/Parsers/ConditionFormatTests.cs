@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Unit.Parsers;
 /// <summary>The binary formats of groups, paths and tests for null, and the checks of conditions that arrive in them.</summary>
 public sealed class ConditionFormatTests
 {
-    private static readonly TableInfo s_table = new(
+    private static readonly TableDescriptor s_table = new(
         1, "d", new("t", [new("n", DatumType.Int64), new("j", DatumType.Json)], ["n"], new TableLocality.Regional()), [1, 2], 1, "east",
         SurvivalGoal.Zone);
 

@@ -153,7 +153,7 @@ public sealed class StoredFormatTests
             Failover = ["west"],
             Indexes = [new("byN", ["n"], true) { Storing = ["id"] }],
         };
-        return SystemRecords.Encode(new TableInfo(prng.Below(1000), "app", spec, [1, 2], 3, "east", SurvivalGoal.Region)
+        return SystemRecords.Encode(new TableDescriptor(prng.Below(1000), "app", spec, [1, 2], 3, "east", SurvivalGoal.Region)
         {
             Partitions = [new(7, "east"), new(8, "west") { TakesRows = false }],
             IndexStates = [new(9, IndexPhase.Ready)],

@@ -10,7 +10,7 @@ namespace OrleansGeo.Tests.Unit.Rows;
 /// <summary>The effect of an increment on a stored row.</summary>
 public sealed class IncrementTests
 {
-    private static readonly TableInfo s_table = new(
+    private static readonly TableDescriptor s_table = new(
         9,
         "app",
         new(

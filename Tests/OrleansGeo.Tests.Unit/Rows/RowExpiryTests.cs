@@ -15,7 +15,7 @@ public sealed class RowExpiryTests
         Expiry = TableExpiry.At("until", TimeSpan.FromSeconds(2)),
     };
 
-    private static readonly TableInfo s_table = new(7, "d", s_spec, [1, 5], 1, "east", SurvivalGoal.Zone);
+    private static readonly TableDescriptor s_table = new(7, "d", s_spec, [1, 5], 1, "east", SurvivalGoal.Zone);
     private static readonly Key s_key = TableKeys.Row(7, TableKeys.PrimaryIndex, Datum.FromString("a"));
 
     [Fact]
@@ -43,15 +43,16 @@ public sealed class RowExpiryTests
         var renamed = stored with { Spec = stored.Spec with { Columns = [s_spec.Columns[0], s_spec.Columns[1] with { Name = "ends" }] } };
         Assert.Equal(s_spec.Expiry! with { Column = "ends" }, Store(renamed).Spec.Expiry);
 
-        static TableInfo Store(TableInfo table) => SystemRecords.DecodeTable(SystemRecords.Encode(table), HlcTimestamp.Zero).Info;
+        static TableDescriptor Store(TableDescriptor table) =>
+            SystemRecords.DecodeTable(SystemRecords.Encode(table), HlcTimestamp.Zero).Info;
     }
 
     [Fact]
     public void Older_clients_get_a_table_with_expiry_in_their_format()
     {
         var (with, without) = (new CodecWriter(), new CodecWriter());
-        StoreCodec.Write(with, s_table);
-        StoreCodec.Write(without, s_table with { Spec = s_spec with { Expiry = null } });
+        StoreCodec.Write(with, s_table.ToInfo());
+        StoreCodec.Write(without, s_table.ToInfo() with { Spec = s_spec with { Expiry = null } });
         Assert.Equal(without.ToArray(), with.ToArray());
     }
 
@@ -59,7 +60,7 @@ public sealed class RowExpiryTests
     public async Task A_remote_store_creates_a_table_with_its_expiry()
     {
         var answer = StoreWire.EncodeAnswer(
-            1, new GeoResult<TableInfo>(s_table, null, ResponseMeta.Local()), StoreCodec.WriteTableWithExpiry);
+            1, new GeoResult<TableInfo>(s_table.ToInfo(), null, ResponseMeta.Local()), StoreCodec.WriteTableWithExpiry);
         var (remote, node) = (new RecordingStore { Answer = answer }, new CreatingStore());
         var created = await remote.CreateTableAsync("d", s_spec, RequestOptions.Default, TestContext.Current.CancellationToken);
         Assert.Equal(s_spec.Expiry, created.Value!.Spec.Expiry);
@@ -105,6 +106,6 @@ public sealed class RowExpiryTests
     {
         public Task<GeoResult<TableInfo>> CreateTableAsync(
             string database, TableSpec spec, RequestOptions options, CancellationToken cancellation) =>
-            Task.FromResult(new GeoResult<TableInfo>(s_table with { Spec = spec }, null, ResponseMeta.Local()));
+            Task.FromResult(new GeoResult<TableInfo>(s_table.ToInfo() with { Spec = spec }, null, ResponseMeta.Local()));
     }
 }

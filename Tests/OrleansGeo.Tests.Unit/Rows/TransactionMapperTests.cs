@@ -12,7 +12,7 @@ public sealed class TransactionMapperTests
     private const int TooMany = GeoLimits.TransactionStepsMax + 1;
     private static readonly byte[] s_request = [.. Enumerable.Range(0, 16).Select(i => (byte)i)];
 
-    private static readonly ImmutableDictionary<string, TableInfo> s_tables = ImmutableDictionary.CreateRange(
+    private static readonly ImmutableDictionary<string, TableDescriptor> s_tables = ImmutableDictionary.CreateRange(
         StringComparer.Ordinal,
         [
             KeyValuePair.Create("acct", Table(3, "acct", new("id", DatumType.String, false), new("n", DatumType.Int64),
@@ -23,7 +23,7 @@ public sealed class TransactionMapperTests
 
     private static readonly TransactionRequest s_empty = new(TransactionIsolation.Serializable, [], [], []);
 
-    private static TableInfo Table(long id, string name, params ColumnSpec[] columns) => new(
+    private static TableDescriptor Table(long id, string name, params ColumnSpec[] columns) => new(
         id, "app", new(name, [.. columns], ["id"], new TableLocality.Regional()), [.. Enumerable.Range(1, columns.Length)], 1, "east",
         SurvivalGoal.Zone);
 
@@ -120,7 +120,7 @@ public sealed class TransactionMapperTests
     {
         var text = Datum.FromString(new('x', 1_000_000));
         var table = Table(7, "blobs", new("id", DatumType.Int64, false), new("v", DatumType.String));
-        var tables = ImmutableDictionary<string, TableInfo>.Empty.Add("blobs", table);
+        var tables = ImmutableDictionary<string, TableDescriptor>.Empty.Add("blobs", table);
         TransactionRequest Of(int writes) => s_empty with
         {
             Writes = [.. Enumerable.Range(0, writes).Select(i =>

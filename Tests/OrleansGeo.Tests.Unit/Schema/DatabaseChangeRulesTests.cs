@@ -1,3 +1,4 @@
+using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using Change = OrleansGeo.DatabaseChange;
 
@@ -107,7 +108,7 @@ public sealed class DatabaseChangeRulesTests
     [MemberData(nameof(Changes))]
     public void A_change_can_be_undone_or_reports_that_it_cannot(DatabaseSpec before, Change change)
     {
-        ImmutableArray<TableInfo> tables = [Made(s_table, before)];
+        ImmutableArray<TableDescriptor> tables = [Made(s_table, before)];
         Assert.Null(DatabaseChangeRules.Check(before, tables, change, s_regions));
         var after = DatabaseChanges.Apply(before, change);
         Assert.True(DatabaseChanges.IsApplied(after, change));
@@ -147,7 +148,7 @@ public sealed class DatabaseChangeRulesTests
 
     private static TableLocality.RegionalByRow ByRow(string region) => new("k", new([new(region, [])]));
 
-    private static TableInfo Made(TableSpec spec, DatabaseSpec database)
+    private static TableDescriptor Made(TableSpec spec, DatabaseSpec database)
     {
         long next = 10;
         return TableLocalityChanges.Follow(

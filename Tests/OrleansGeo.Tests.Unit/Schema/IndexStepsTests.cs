@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Unit.Schema;
 public sealed class IndexStepsTests
 {
     private static readonly IndexSpec s_index = new("by-n", ["n"]);
-    private static readonly TableInfo s_table = new(
+    private static readonly TableDescriptor s_table = new(
         7, "app", new("items", [new("id", DatumType.String, false), new("n", DatumType.Int64)], ["id"], new TableLocality.Regional()),
         [1, 2], 4, "east", SurvivalGoal.Zone);
 

@@ -47,10 +47,10 @@ public sealed class ObjectGraphTests
             ObjectGraph.Of(view, "app").DependentsOf(ObjectId.OfSequence(Sequence)).Select(static one => one.Record.Spec.Name);
     }
 
-    private static SystemChange Put(TableInfo table) =>
+    private static SystemChange Put(TableDescriptor table) =>
         new(SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), default);
 
-    private static TableInfo Table(long id, string name, long? used)
+    private static TableDescriptor Table(long id, string name, long? used)
     {
         ImmutableArray<ColumnSpec> columns =
             [new("id", DatumType.Int64, false) { Sequence = new() }, new("n", DatumType.Int64) { UsedSequence = used }];

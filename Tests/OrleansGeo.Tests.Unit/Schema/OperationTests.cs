@@ -2,6 +2,7 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using OrleansGeo.Tests.Unit.Localities;
+using OrleansGeo.Tests.Unit.Network;
 using static OrleansGeo.Tests.Unit.Localities.GatewaySetup;
 
 namespace OrleansGeo.Tests.Unit.Schema;
@@ -112,7 +113,7 @@ public sealed class OperationTests
         Assert.Equal(("europe", SurvivalGoal.Region, 2), (moved.HomeRegion, moved.EffectiveGoal, moved.SchemaVersion));
         Assert.Equal([new(before.Id, "europe")], moved.Partitions);
         Assert.True(Steer(cluster, begun.Value.Id, OperationCommand.Cancel).IsOk);
-        Assert.True(TableLocalityChanges.AreSame(before with { SchemaVersion = 3 }, Items(cluster)));
+        Assert.Equal(AnyValue.Describe(before with { SchemaVersion = 3 }), AnyValue.Describe(Items(cluster)));
         Assert.Equal("region-not-in-database", cluster.Run(store => store.MoveTableAsync(
             Table, new(new TableLocality.Regional("mars")), RequestOptions.Default, default)).Error!.Code);
     }

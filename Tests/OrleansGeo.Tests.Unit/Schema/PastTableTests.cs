@@ -11,7 +11,7 @@ public sealed class PastTableTests
     private static readonly DatabaseSpec s_database = new("app", "east", ["east", "west"]);
     private static readonly Key s_westernRow = TableKeys.Row(8, TableKeys.PrimaryIndex, [Datum.FromString("a")]);
 
-    private static readonly TableInfo s_leaving = new(
+    private static readonly TableDescriptor s_leaving = new(
         7, "app",
         new(
             "items", [new("id", DatumType.String, false), new("region", DatumType.String, false)], ["id"],

@@ -83,7 +83,8 @@ public sealed class QuorumRecoveryRulesTests
 
         // The left half may be recovered after the right half.
         var begun = right with { Id = new(20), Generation = right.NextEra };
-        var table = new TableInfo(s_lost.PartitionId, "d", new("t", [], [], new TableLocality.Regional()), [], 1, "east", s_lost.Goal);
+        var table =
+            new TableDescriptor(s_lost.PartitionId, "d", new("t", [], [], new TableLocality.Regional()), [], 1, "east", s_lost.Goal);
         var view = new SystemViewBuilder().Apply(
             new[] { s_lost, right, begun }.Select(static range => new SystemChange(SystemKeys.Range(range.Id), range.Encode(), default))
                 .Append(new(SystemKeys.Table("d", "t"), SystemRecords.Encode(table), default)),

@@ -8,7 +8,7 @@ public sealed class TableHistoryTests
 {
     private static readonly HlcTimestamp s_now = HlcTimestamp.FromMillis(1_000_000_000_000);
 
-    private static readonly TableInfo s_table = new(
+    private static readonly TableDescriptor s_table = new(
         7, "app",
         new(
             "items", [new("id", DatumType.String, false), new("region", DatumType.String, false)], ["id"],
@@ -37,8 +37,8 @@ public sealed class TableHistoryTests
     [Fact]
     public void Only_schemas_that_may_locate_request_records_are_kept()
     {
-        TableInfo open = s_table with { Partitions = [new(7, "east"), new(8, "west")] };
-        TableInfo closed = open with { Partitions = [new(7, "east"), new(8, "west") { TakesRows = false }] };
+        TableDescriptor open = s_table with { Partitions = [new(7, "east"), new(8, "west")] };
+        TableDescriptor closed = open with { Partitions = [new(7, "east"), new(8, "west") { TakesRows = false }] };
         Assert.Empty(TableHistory.Keep(open, Next(closed)).Earlier);
         Assert.Empty(TableHistory.Keep(open, Next(open) with { HomeRegion = "west" }).Earlier);
 
@@ -55,7 +55,7 @@ public sealed class TableHistoryTests
         Assert.Equal(table.SchemaVersion - 1, table.Earlier[^1].Table.SchemaVersion);
     }
 
-    private static TableInfo Next(TableInfo table) => table with { SchemaVersion = table.SchemaVersion + 1 };
+    private static TableDescriptor Next(TableDescriptor table) => table with { SchemaVersion = table.SchemaVersion + 1 };
 
-    private static TableInfo InKey(TableInfo table) => table with { Spec = table.Spec with { PrimaryKey = ["region", "id"] } };
+    private static TableDescriptor InKey(TableDescriptor table) => table with { Spec = table.Spec with { PrimaryKey = ["region", "id"] } };
 }

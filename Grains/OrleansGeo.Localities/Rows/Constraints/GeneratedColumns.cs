@@ -51,7 +51,7 @@ internal sealed class GeneratedColumns
         table.Columns.Where(column => column.GeneratedAs is not null && TableExpression.Of(column)!.InputsIn(table).Contains(input));
 
     /// <summary>Returns the error for an increment of a generated column.</summary>
-    public static GeoError CannotIncrement(TableInfo table, string column) =>
+    public static GeoError CannotIncrement(TableDescriptor table, string column) =>
         new GeoError(GeoErrorKind.Unprocessable, "generated-column", $"the column {column} is generated; add to its inputs instead", column)
             .WithState(SqlStates.GeneratedAlways, table, column);
 

@@ -13,7 +13,7 @@ internal sealed class ReferencedKey
     private ReferencedKey(RowLayout layout, RowIndex? index, int[] positions) =>
         (_layout, _index, _positions, _inKeyOrder) = (layout, index, positions, index?.KeyPositions ?? layout.KeyPositions);
 
-    public TableInfo Table => _layout.Table;
+    public TableDescriptor Table => _layout.Table;
 
     /// <summary>Null for the primary key.</summary>
     public RowIndex? Index => _index;
@@ -22,7 +22,7 @@ internal sealed class ReferencedKey
     public HlcTimestamp ReadableFrom => _index?.State.ReadableFrom ?? HlcTimestamp.Zero;
 
     /// <summary>Returns the key that has exactly the given columns, in any order; null if the table has none that can be read.</summary>
-    public static ReferencedKey? Find(TableInfo table, ImmutableArray<int> columnIds)
+    public static ReferencedKey? Find(TableDescriptor table, ImmutableArray<int> columnIds)
     {
         var (layout, positions) = (RowLayout.Of(table), RowReferences.PositionsOf(table, columnIds));
         return positions.Contains(-1) ? null

@@ -30,7 +30,7 @@ internal sealed class RowReferences
     public bool IsEmpty => !IsChild && !IsParent;
 
     /// <summary>Returns the positions of columns that are given by their ids; -1 for one that the table does not have.</summary>
-    public static int[] PositionsOf(TableInfo table, ImmutableArray<int> ids) => [.. ids.Select(id => table.ColumnIds.IndexOf(id))];
+    public static int[] PositionsOf(TableDescriptor table, ImmutableArray<int> ids) => [.. ids.Select(id => table.ColumnIds.IndexOf(id))];
 
     /// <summary>Returns some columns of a row; null if there is no row, or if one of them is null.</summary>
     public static Datum[]? ValuesOf(Datum[]? row, int[] positions) =>

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal static class TableTriggers
 {
-    public static bool HasTriggersFor(this TableInfo table, TriggerEvent kind)
+    public static bool HasTriggersFor(this TableDescriptor table, TriggerEvent kind)
     {
         foreach (var trigger in table.Spec.Triggers)
         {
@@ -20,7 +20,7 @@ internal static class TableTriggers
     }
 
     /// <summary>Only the stored row tells whether a put or upsert is an insert or an update.</summary>
-    public static bool HasTriggersFor(this TableInfo table, WriteKind kind) => kind switch
+    public static bool HasTriggersFor(this TableDescriptor table, WriteKind kind) => kind switch
     {
         WriteKind.Insert => table.HasTriggersFor(TriggerEvent.Insert),
         WriteKind.Delete => table.HasTriggersFor(TriggerEvent.Delete),

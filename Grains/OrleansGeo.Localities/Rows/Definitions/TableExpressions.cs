@@ -60,7 +60,8 @@ internal static class TableExpressions
         Map(after, one => Follow(one, before, after, change));
 
     /// <summary>Does the same for the record of a table, which also has the checks that are being added.</summary>
-    public static TableInfo Follow(TableSpec before, TableInfo after, Func<TableExpression, Expression, Expression> change) => after with
+    public static TableDescriptor Follow(
+        TableSpec before, TableDescriptor after, Func<TableExpression, Expression, Expression> change) => after with
     {
         Spec = Follow(before, after.Spec, change),
         PendingChecks =
@@ -100,7 +101,7 @@ internal static class TableExpressions
     };
 
     /// <summary>Returns a record whose expressions have other links to their functions and sequences.</summary>
-    public static TableInfo Relink(TableInfo record, Func<ObjectLink, ObjectLink> change)
+    public static TableDescriptor Relink(TableDescriptor record, Func<ObjectLink, ObjectLink> change)
     {
         var links = In(record.Spec).SelectMany(static one => one.Tree?.Links ?? []).Select(TableExpression.LinkOf);
         return links.All(link => link.Kind == LinkKind.Type || change(link) == link) ? record

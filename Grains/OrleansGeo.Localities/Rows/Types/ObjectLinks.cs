@@ -4,7 +4,7 @@ namespace OrleansGeo.Localities;
 internal static class ObjectLinks
 {
     /// <summary>Returns a record whose references follow the records that have got other identities.</summary>
-    public static TableInfo Map(TableInfo record, IReadOnlyDictionary<long, long> identities)
+    public static TableDescriptor Map(TableDescriptor record, IReadOnlyDictionary<long, long> identities)
     {
         if (!ObjectUses.Of(record).Any(use => identities.ContainsKey(use.Record)))
         {

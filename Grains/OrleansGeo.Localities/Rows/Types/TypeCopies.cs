@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>Brings the copies of enums and domains in a record up to date. Pure.</summary>
 /// <param name="find">Returns the record with an identity, or null. The copies of a type without a record stay as they are.</param>
-internal sealed class TypeCopies(Func<long, TableInfo?> find)
+internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
 {
     /// <summary>Returns a definition whose copies refer to the records that have got other identities.</summary>
     public static TableSpec Map(TableSpec spec, Func<long, long> next) =>
@@ -21,7 +21,7 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
     }
 
     /// <summary>Returns the copies in the expressions of a record that are outdated, each with its present version.</summary>
-    public IEnumerable<(SqlType Copy, SqlType Next)> ChangesInExpressions(TableInfo record) =>
+    public IEnumerable<(SqlType Copy, SqlType Next)> ChangesInExpressions(TableDescriptor record) =>
         from link in ObjectUses.LinksIn(record)
         where link.Kind == (int)LinkKind.Type
         let copy = TypeRecords.Parse(link.Name)!
@@ -29,7 +29,7 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
         select (copy, Current(copy));
 
     /// <summary>Returns the definition of a record with some of its <see cref="ChangesOf"/>, and with its expressions up to date.</summary>
-    public TableSpec Updated(TableInfo record, SqlType?[] changes) => WithTypes(record.Spec, changes, Current);
+    public TableSpec Updated(TableDescriptor record, SqlType?[] changes) => WithTypes(record.Spec, changes, Current);
 
     /// <summary>Returns the type that a column or domain has with another version of its definition.</summary>
     public static SqlType Replace(SqlType type, DefinedType next) =>
@@ -51,7 +51,7 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
     }
 
     /// <summary>Returns for each column the present version of its type; null if the column has that already.</summary>
-    public SqlType?[] ChangesOf(TableInfo record) =>
+    public SqlType?[] ChangesOf(TableDescriptor record) =>
     [
         .. record.Spec.Columns.Select(column => TypeRecords.Parse(column.SqlType) is { } copy
             && (record.Spec.Kind == RecordKind.Type ? DefinitionOf(record)!.Type : Current(copy)) is var next
@@ -95,6 +95,6 @@ internal sealed class TypeCopies(Func<long, TableInfo?> find)
     private SqlType Current(SqlType copy) =>
         DefinitionOf(find(TypeRecords.IdOf(copy.Definition!))) is { } next ? Replace(copy, next) : copy;
 
-    private DefinedType? DefinitionOf(TableInfo? record) => TypeRecords.Of(record) is not { } stored ? null : Rebased(stored, Current)
+    private DefinedType? DefinitionOf(TableDescriptor? record) => TypeRecords.Of(record) is not { } stored ? null : Rebased(stored, Current)
         .With(new(QualifiedNames.SchemaOf(record!.Spec.Name), QualifiedNames.LocalOf(record.Spec.Name), TypeRecords.OidOf(record.Id)));
 }

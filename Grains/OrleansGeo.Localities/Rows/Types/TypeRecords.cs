@@ -26,7 +26,7 @@ internal static class TypeRecords
         record with { Columns = [record.Columns[0], record.Columns[1] with { SqlType = type.Declaration }] };
 
     /// <summary>Returns the type that a record defines; null for any other record, and for none.</summary>
-    public static DefinedType? Of(TableInfo? record) =>
+    public static DefinedType? Of(TableDescriptor? record) =>
         record is { Spec.Kind: RecordKind.Type } && !UnfinishedTables.IsName(record.Spec.Name)
             ? Parse(record.Spec.Columns[1].SqlType)!.Definition
             : null;

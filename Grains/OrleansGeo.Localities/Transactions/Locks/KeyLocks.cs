@@ -52,7 +52,7 @@ internal sealed class KeyLocks(
     /// <summary>Locks rows of one table FOR UPDATE, with the values to which foreign keys refer.</summary>
     /// <returns>The rows that were skipped, or an error.</returns>
     public async Task<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockParentsAsync(
-        RequestState scope, TableInfo table, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> wanted, LockWaiting waiting)
+        RequestState scope, TableDescriptor table, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> wanted, LockWaiting waiting)
     {
         // A row that is skipped for one of its values must leave no lock. So none is needed before all are there.
         var (skipped, error) = await ExcludeChildrenAsync(scope, table, wanted, waiting, isNeeded: false);
@@ -90,7 +90,7 @@ internal sealed class KeyLocks(
     /// <summary>Locks rows of one table FOR KEY SHARE. They do not become reads, but the commit requires that they exist.</summary>
     /// <returns>The rows that were skipped; or an error, which is a conflict if the statement has seen an older version.</returns>
     public async Task<(IReadOnlySet<Key> Skipped, GeoError? Error)> ShareRowsAsync(
-        RequestState scope, TableInfo table, IEnumerable<Key> wanted, LockWaiting waiting)
+        RequestState scope, TableDescriptor table, IEnumerable<Key> wanted, LockWaiting waiting)
     {
         var skipped = rows.SkippedBy(waiting);
         List<Key> keys = [.. wanted.Where(key => !skipped.Contains(key) && !transaction.Writes.ContainsKey(key))];
@@ -182,7 +182,7 @@ internal sealed class KeyLocks(
     }
 
     private async Task<(IReadOnlySet<Key> Skipped, GeoError? Error)> ExcludeChildrenAsync(
-        RequestState scope, TableInfo table, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> keys, LockWaiting waiting,
+        RequestState scope, TableDescriptor table, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> keys, LockWaiting waiting,
         bool isNeeded)
     {
         var (skipped, error) = await rows.LockAsync(scope, keys, new(LockStrength.Update, waiting), isNeeded);

@@ -25,7 +25,7 @@ internal readonly struct ParentLocks(GatewayServices core, LockHolder holder)
     public static bool IsGlobal(SystemView view, Key key) => IsGlobal(view.TableOf(TableKeys.TableOf(key.Span))?.Info);
 
     /// <summary>True for a global table to which a foreign key refers.</summary>
-    public static bool IsGlobal(TableInfo? table) => table is { Spec.Locality: TableLocality.Global, Referrers.IsEmpty: false };
+    public static bool IsGlobal(TableDescriptor? table) => table is { Spec.Locality: TableLocality.Global, Referrers.IsEmpty: false };
 
     /// <summary>True for the key of a row, or of an entry, in such a table. It leaves out indexes to which no child refers.</summary>
     public static bool IsReferenced(SystemView view, Key key) =>

@@ -87,7 +87,7 @@ internal sealed class RecentCommits(GatewayServices core)
         return true;
     }
 
-    private bool MayBeHere(TableInfo table, Key key)
+    private bool MayBeHere(TableDescriptor table, Key key)
     {
         if (core.View.Databases.GetValueOrDefault(table.Database)?.Spec is not { } database)
         {

@@ -148,7 +148,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     /// Lets a transaction read a table that may have got its first rows after its timestamp. Returns null, or the error that ends it.
     /// <see cref="NearbyReads"/> does that for every change of a table.
     /// </summary>
-    public async ValueTask<GeoError?> ReachAsync(RequestState scope, TransactionState transaction, TableInfo table)
+    public async ValueTask<GeoError?> ReachAsync(RequestState scope, TransactionState transaction, TableDescriptor table)
     {
         if (transaction.Nearby is null && transaction.ReadAt < table.FilledAt && !PlantedBug.Is(BugReadsBeforeFilled))
         {
@@ -211,7 +211,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         : Task.FromResult(transaction.Reads.ToRefresh());
 
     // Returns a table that was read at a timestamp whose versions it need not keep any more.
-    private TableInfo? Outlived(ReadSet reads, HlcTimestamp at) => reads.Keys.Concat(reads.Spans.Select(static span => span.Start))
+    private TableDescriptor? Outlived(ReadSet reads, HlcTimestamp at) => reads.Keys.Concat(reads.Spans.Select(static span => span.Start))
         .Select(key => core.View.TableOf(TableKeys.TableOf(key.Span))?.Info)
         .FirstOrDefault(table =>
             table is not null && at.AddMillis(VersionRetention.OfTable(table, core.Host.VersionRetentionMs)) < core.Host.Clock);

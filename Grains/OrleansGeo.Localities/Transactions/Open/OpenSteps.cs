@@ -156,7 +156,7 @@ internal sealed class OpenSteps(
             return Fail(scope, incomplete);
         }
 
-        var tables = new (TableInfo? Table, GeoError? Error)[given.Length];
+        var tables = new (TableDescriptor? Table, GeoError? Error)[given.Length];
         for (var i = 0; i < given.Length && (i == 0 || tables[i - 1].Error is null); i++)
         {
             var (table, error) = await TableAsync(scope, transaction, given[i].Table);

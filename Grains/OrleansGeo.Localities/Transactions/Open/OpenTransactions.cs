@@ -168,8 +168,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         return wait.RunAsync(scope, () => new(wait.FindClosedTo(scope, transaction, tables, step is TransactionStep.Write) is { } closed
             ? TableObstacle.OfClosed(core.View, closed) : null));
 
-        IEnumerable<TableInfo> Find(IEnumerable<string> names) =>
-            names.Distinct().Select(name => core.View.FindTable(new(transaction.Database, name))?.Info).OfType<TableInfo>();
+        IEnumerable<TableDescriptor> Find(IEnumerable<string> names) =>
+            names.Distinct().Select(name => core.View.FindTable(new(transaction.Database, name))?.Info).OfType<TableDescriptor>();
     }
 
     private static void Note(Entry entry, TransactionStep step, GeoResult<TransactionAnswer> result)

@@ -19,7 +19,8 @@ internal sealed class OpenUniqueReads(GatewayServices core, OpenReads reads, Tra
     public Func<Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>, Task<GeoError?>>? BeforeLookUp { get; init; }
 
     /// <summary>Returns the row of an entry as the transaction sees it, or null. The table has one partition, and no expiry.</summary>
-    public async ValueTask<(FoundValue? Row, GeoError? Error)> FindAsync(RequestState scope, TableInfo table, RowIndex index, Key entry)
+    public async ValueTask<(FoundValue? Row, GeoError? Error)> FindAsync(
+        RequestState scope, TableDescriptor table, RowIndex index, Key entry)
     {
         var own = transaction.Writes.Find(entry);
         (var value, GeoError? error) = (own?.Value, null);

@@ -40,7 +40,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     }
 
     /// <summary>Deletes those of some stored rows of a table that are expired, with their index entries.</summary>
-    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, TransactionState transaction, TableInfo table, Key[] places)
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, TransactionState transaction, TableDescriptor table, Key[] places)
     {
         var rows = places.Distinct().ToDictionary(static key => key, key => (table.Spec.Name, RowMapper.KeyOf(key)));
         try
@@ -64,7 +64,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     /// <param name="transaction">The transaction.</param>
     /// <param name="table">The table, with only the new indexes.</param>
     /// <param name="places">The stored keys of the rows.</param>
-    public async Task<WriteFault?> AddEntriesAsync(RequestState scope, TransactionState transaction, TableInfo table, Key[] places)
+    public async Task<WriteFault?> AddEntriesAsync(RequestState scope, TransactionState transaction, TableDescriptor table, Key[] places)
     {
         var writes = Array.ConvertAll(places, place => new StepWrite(
             new(table, RowMapper.KeyOf(place), RowLayout.Of(table).Regions?.NameOf(place) ?? place),

@@ -23,7 +23,7 @@ internal sealed class RandomKeys
     public long Bytes { get; private set; }
 
     /// <summary>Adds a key that was not read for a new row.</summary>
-    public void Add(Key stored, TableInfo table, ImmutableArray<Datum> row)
+    public void Add(Key stored, TableDescriptor table, ImmutableArray<Datum> row)
     {
         if (!_secretByTable.TryGetValue(table.Id, out var keys))
         {
@@ -35,7 +35,7 @@ internal sealed class RandomKeys
     }
 
     /// <summary>Notes that a statement reads a table. It may return the values, or copy them to where a later statement does.</summary>
-    public void NoteRead(TableInfo table)
+    public void NoteRead(TableDescriptor table)
     {
         if (_secretByTable.Remove(table.Id, out var keys))
         {

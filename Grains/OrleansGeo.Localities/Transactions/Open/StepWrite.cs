@@ -39,10 +39,12 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     public bool IsCostly => RowLayout.Of(Row.Table) is var layout && (layout.Constraints.IsResultCostly(Write) || layout.HasCostlyIndexes);
 
     /// <summary>Returns a write to a table that is not regional by row.</summary>
-    public static StepWrite Of(TableInfo table, ImmutableArray<Datum> key, KeyWrite write) => new(new(table, key, write.Key), write, null);
+    public static StepWrite Of(TableDescriptor table, ImmutableArray<Datum> key, KeyWrite write) =>
+        new(new(table, key, write.Key), write, null);
 
     /// <summary>Returns a write to a table that is regional by row.</summary>
-    public static StepWrite Of(TableInfo table, RegionalWrite write) => new(new(table, write.Key, write.Write.Key), write.Write, write);
+    public static StepWrite Of(TableDescriptor table, RegionalWrite write) =>
+        new(new(table, write.Key, write.Write.Key), write.Write, write);
 
     /// <summary>Maps a write. Returns null, or the error that prevents it.</summary>
     /// <param name="table">The table.</param>
@@ -50,7 +52,7 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <param name="id">The id from which generated values are derived.</param>
     /// <param name="caller">The region of new rows that name none; null for the primary region.</param>
     /// <param name="write">The mapped write.</param>
-    public static GeoError? TryMap(TableInfo table, RowWrite given, ReadOnlySpan<byte> id, string? caller, out StepWrite write)
+    public static GeoError? TryMap(TableDescriptor table, RowWrite given, ReadOnlySpan<byte> id, string? caller, out StepWrite write)
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow)
         {

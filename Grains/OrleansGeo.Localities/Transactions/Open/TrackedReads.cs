@@ -149,11 +149,11 @@ internal sealed class TrackedReads(TransactionState transaction)
     }
 
     /// <summary>Takes a key that is about to be written as free, if the transaction may do so and has not seen the key.</summary>
-    public void AssumeAbsent(Key key, TableInfo table, ImmutableArray<Datum> row) =>
+    public void AssumeAbsent(Key key, TableDescriptor table, ImmutableArray<Datum> row) =>
         HasAssumed |= transaction.MayAssume && AssumeRandom(key, table, row);
 
     /// <summary>Takes a key as free if the transaction has not seen it. Every transaction may do so with a random key.</summary>
-    public bool AssumeRandom(Key key, TableInfo table, ImmutableArray<Datum> row)
+    public bool AssumeRandom(Key key, TableDescriptor table, ImmutableArray<Datum> row)
     {
         var isUnseen = !_rows.ContainsKey(key) && !transaction.Writes.ContainsKey(key) && !Spans.Contains(key);
         if (isUnseen)

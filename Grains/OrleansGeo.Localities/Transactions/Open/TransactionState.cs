@@ -2,7 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>The writes of an open transaction at one moment, the number of parents that they require, and its changed objects.</summary>
 internal readonly record struct WriteMark(
-    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableInfo> Definitions, DatabaseEdits Databases)
+    WriteBuffer Writes, int Parents, ImmutableSortedDictionary<long, TableDescriptor> Definitions, DatabaseEdits Databases)
 {
     /// <summary>The searches for children on which the writes rely.</summary>
     public ImmutableList<AbsentChildren> ChildSearches { get; init; } = [];
@@ -82,7 +82,8 @@ internal sealed class TransactionState
     public WriteBuffer Writes { get; set; } = WriteBuffer.Empty;
 
     /// <summary>The tables that it has created, changed or dropped, by their ids. A dropped one has its kept name.</summary>
-    public ImmutableSortedDictionary<long, TableInfo> Definitions { get; set; } = ImmutableSortedDictionary<long, TableInfo>.Empty;
+    public ImmutableSortedDictionary<long, TableDescriptor> Definitions { get; set; } =
+        ImmutableSortedDictionary<long, TableDescriptor>.Empty;
 
     /// <summary>The schemas and settings of databases that it has changed.</summary>
     public DatabaseEdits Databases { get; set; } = DatabaseEdits.None;

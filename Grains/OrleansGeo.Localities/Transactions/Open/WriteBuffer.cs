@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Key">Its key, as the user sees it.</param>
 /// <param name="Value">The encoded row; null when it is deleted.</param>
 /// <param name="Order">Rows are answered in the order in which they were first written.</param>
-internal sealed record WrittenRow(TableInfo Table, ImmutableArray<Datum> Key, byte[]? Value, int Order)
+internal sealed record WrittenRow(TableDescriptor Table, ImmutableArray<Datum> Key, byte[]? Value, int Order)
 {
     /// <summary>This is the row's entry in an index, which is not shown to users.</summary>
     public bool IsEntry { get; init; }

@@ -4,7 +4,7 @@ namespace OrleansGeo.Localities;
 /// <param name="pipeline">The pipeline.</param>
 /// <param name="table">The table, as the transaction uses it.</param>
 /// <param name="value">The stored row.</param>
-internal sealed class PendingVersion(RowPipeline pipeline, TableInfo table, byte[] value)
+internal sealed class PendingVersion(RowPipeline pipeline, TableDescriptor table, byte[] value)
 {
     private readonly TaskCompletionSource<HlcTimestamp?> _committed = new();
     private TaskCompletionSource<RequestState?>? _answer;
@@ -16,7 +16,7 @@ internal sealed class PendingVersion(RowPipeline pipeline, TableInfo table, byte
 
     public Key Key => pipeline.Key;
 
-    public TableInfo Table => table;
+    public TableDescriptor Table => table;
 
     public byte[] Value => value;
 

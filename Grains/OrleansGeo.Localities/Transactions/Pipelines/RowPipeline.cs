@@ -28,7 +28,7 @@ internal sealed class RowPipeline(GatewayServices core, IntentResolver resolver,
     /// <summary>Null after a member has failed. All later ones then fail too, and new followers would continue that for ever.</summary>
     public PendingVersion? Last => _hasFailed && !PlantedBug.Is(BugGrowsAfterFailure) ? null : _members[^1];
 
-    public PendingVersion Add(TableInfo table, byte[] value)
+    public PendingVersion Add(TableDescriptor table, byte[] value)
     {
         _members.Add(new(this, table, value));
         return _members[^1];
@@ -85,7 +85,7 @@ internal sealed class RowPipeline(GatewayServices core, IntentResolver resolver,
     }
 
     // Returns false if the first member is not known to be committed. The call has one version of the schema for all members.
-    private async Task<bool> TrySendAsync(TableInfo table, HlcTimestamp version)
+    private async Task<bool> TrySendAsync(TableDescriptor table, HlcTimestamp version)
     {
         var ready = _members.TakeWhile(one => one.Queued is not null && one.Table.VersionInRequests == table.VersionInRequests)
             .Take(CommitsPerCall).ToList();

@@ -25,11 +25,11 @@ internal sealed record TableObstacle(long Table, RowLock? Lock)
         TableKeys.TableOf(key.Span) is var table && key.Length <= TableKeys.Prefix(table).Length + 1 ? table : null;
 
     /// <summary>Returns the obstacle for a table that a draft holds.</summary>
-    public static TableObstacle OfHold(SystemView view, TableInfo held) => new(
+    public static TableObstacle OfHold(SystemView view, TableDescriptor held) => new(
         held.Id, view.Drafts.GetValueOrDefault(held.Hold!.Draft) is { } draft ? new(KeyOf(held.Id, isHold: true), draft.Owner) : null);
 
     /// <summary>Returns the obstacle for the rows of a table that a draft has closed.</summary>
-    public static TableObstacle OfClosed(SystemView view, TableInfo closed) => OfHold(view, closed) with { IsOfUse = true };
+    public static TableObstacle OfClosed(SystemView view, TableDescriptor closed) => OfHold(view, closed) with { IsOfUse = true };
 }
 
 /// <summary>
@@ -49,18 +49,18 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     public TimeSpan? Timeout { get; init; } = holder?.Timeout;
 
     /// <summary>Returns the ids of the parents and children of a table.</summary>
-    public static IEnumerable<long> LinkedTo(TableInfo table) =>
+    public static IEnumerable<long> LinkedTo(TableDescriptor table) =>
         table.Spec.ForeignKeys.Select(static key => key.Link!.Parent).Concat(table.Referrers.Select(static one => one.Table));
 
     /// <summary>Returns the ids of some tables, and of all that a write to them may use through foreign keys and their cascades.</summary>
-    public static List<long> WithLinked(SystemView view, IEnumerable<TableInfo> written)
+    public static List<long> WithLinked(SystemView view, IEnumerable<TableDescriptor> written)
     {
         var changed = written.ToList();
         var seen = changed.Select(static table => table.Id).ToHashSet();
         for (var i = 0; i < changed.Count; i++)
         {
             var children = changed[i].Referrers.Select(static one => one.Table).Where(seen.Add);
-            changed.AddRange(children.Select(id => view.TableOf(id)?.Info).OfType<TableInfo>());
+            changed.AddRange(children.Select(id => view.TableOf(id)?.Info).OfType<TableDescriptor>());
         }
 
         return [.. changed.SelectMany(static table => LinkedTo(table).Prepend(table.Id)).Distinct()];
@@ -99,11 +99,11 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
         scope, () => new(FindClosed(scope, tables) is { } closed ? TableObstacle.OfClosed(core.View, closed) : null));
 
     /// <summary>Returns null when the draft that holds a table has ended.</summary>
-    public Task<GeoError?> AwaitEndAsync(RequestState scope, TableInfo held) =>
+    public Task<GeoError?> AwaitEndAsync(RequestState scope, TableDescriptor held) =>
         RunAsync(scope, () => new(core.View.Drafts.ContainsKey(held.Hold!.Draft) ? TableObstacle.OfHold(core.View, held) : null));
 
     /// <summary>Returns the first of some tables that the draft of another transaction has closed; null if there is none.</summary>
-    public TableInfo? FindClosed(RequestState scope, IEnumerable<long> tables) => tables
+    public TableDescriptor? FindClosed(RequestState scope, IEnumerable<long> tables) => tables
         .Where(id => scope.Schema.Draft?.Has(id) != true).Select(id => core.View.TableOf(id)?.Info)
         .FirstOrDefault(static table => table is { Hold.IsClosed: true });
 
@@ -112,7 +112,8 @@ internal sealed class TableWait(GatewayServices core, LockHolder? holder)
     /// <param name="transaction">The transaction. A draft waits for those that use its tables, so these do not wait for it.</param>
     /// <param name="tables">The tables of its next step.</param>
     /// <param name="writes">True if the step may also use the tables that foreign keys lead to.</param>
-    public TableInfo? FindClosedTo(RequestState scope, TransactionState transaction, IEnumerable<TableInfo> tables, bool writes) =>
+    public TableDescriptor? FindClosedTo(
+        RequestState scope, TransactionState transaction, IEnumerable<TableDescriptor> tables, bool writes) =>
         FindClosed(scope, tables.SelectMany(table => (writes ? LinkedTo(table) : []).Prepend(table.Id))) is { Hold.Draft: var draft } closed
         && !transaction.Tables.All.Any(used => core.View.TableOf(used.Id)?.Info.Hold is { IsClosed: true } hold && hold.Draft == draft)
             ? closed

@@ -53,7 +53,7 @@ internal sealed record RowViolation(string State, string? Column, string? Check)
     public RangeOutcome.Refused ToRefusal(int position, HlcTimestamp version) =>
         new(position, RefusalReason.Violation, version) { Content = [.. s_format.Encode(this)] };
 
-    public GeoError ToError(TableInfo table)
+    public GeoError ToError(TableDescriptor table)
     {
         var (code, column, constraint) = this switch
         {
@@ -71,7 +71,7 @@ internal static class ConstraintFacts
 {
     /// <summary>Returns an error with a SQLSTATE, and with those of the other facts that are given.</summary>
     public static GeoError WithState(
-        this GeoError error, string state, TableInfo? table = null, string? column = null, string? constraint = null)
+        this GeoError error, string state, TableDescriptor? table = null, string? column = null, string? constraint = null)
     {
         var facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(SqlFacts.State, state);
         facts = table is null ? facts : facts.SetItem(SqlFacts.Table, table.Spec.Name);
@@ -80,6 +80,6 @@ internal static class ConstraintFacts
     }
 
     /// <summary>Returns the error for a column that needs a value.</summary>
-    public static GeoError NullIn(TableInfo table, string column, string code, string detail) =>
+    public static GeoError NullIn(TableDescriptor table, string column, string code, string detail) =>
         new GeoError(GeoErrorKind.Unprocessable, code, detail, column).WithState(SqlStates.NotNullViolation, table, column);
 }

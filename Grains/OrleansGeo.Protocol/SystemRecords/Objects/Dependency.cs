@@ -4,7 +4,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Dependent">The object that needs the other.</param>
 /// <param name="On">The other object.</param>
 /// <param name="Record">The table or sequence whose record declares this.</param>
-internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Record)
+internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableDescriptor Record)
 {
     /// <summary>The position in <see cref="Record"/> of the column that is the dependent, owns it, or has it as its default.</summary>
     public int Position => Record.ColumnIds.IndexOf(On.Kind == ObjectKind.Column ? On.Column : Dependent.Column);
@@ -28,7 +28,7 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableInfo Rec
     };
 
     /// <summary>Returns all that a record declares. A table that is being restored declares none yet.</summary>
-    public static IEnumerable<Dependency> In(TableInfo record)
+    public static IEnumerable<Dependency> In(TableDescriptor record)
     {
         var spec = record.Spec;
         if (UnfinishedTables.IsName(spec.Name))

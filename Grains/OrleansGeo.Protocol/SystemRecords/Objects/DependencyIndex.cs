@@ -13,7 +13,7 @@ internal sealed class DependencyIndex
     public static DependencyIndex Empty { get; } = new(ImmutableSortedSet<Entry>.Empty.WithComparer(Comparer<Entry>.Create(Compare)));
 
     /// <summary>Returns the index after a name has got another record. Null stands for none.</summary>
-    public DependencyIndex Replace(TableInfo? before, TableInfo? after)
+    public DependencyIndex Replace(TableDescriptor? before, TableDescriptor? after)
     {
         Entry[] removed = [.. EntriesOf(before)], added = [.. EntriesOf(after)];
         return removed.AsSpan().SequenceEqual(added) ? this : new(_entries.Except(removed).Union(added));
@@ -30,7 +30,7 @@ internal sealed class DependencyIndex
         }
     }
 
-    private static IEnumerable<Entry> EntriesOf(TableInfo? record)
+    private static IEnumerable<Entry> EntriesOf(TableDescriptor? record)
     {
         foreach (var dependency in record is null ? [] : Dependency.In(record))
         {

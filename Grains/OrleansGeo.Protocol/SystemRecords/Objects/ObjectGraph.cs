@@ -7,7 +7,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="index">The index of the snapshot.</param>
 /// <param name="database">The database.</param>
 /// <param name="recordOf">Returns the record with a stored name.</param>
-internal sealed class ObjectGraph(DependencyIndex index, string database, Func<string, TableInfo> recordOf)
+internal sealed class ObjectGraph(DependencyIndex index, string database, Func<string, TableDescriptor> recordOf)
 {
     public static ObjectGraph Of(SystemView view, string database) =>
         new(view.Dependencies, database, name => view.Tables[(database, name)].Info);
@@ -19,22 +19,22 @@ internal sealed class ObjectGraph(DependencyIndex index, string database, Func<s
     public IEnumerable<Dependency> OwnersOf(ObjectId sequence) => NeedsOf(sequence).Where(static one => one.On.Kind == ObjectKind.Column);
 
     /// <summary>Returns the tables that have an index with a stored name. REST and the SDK can create several.</summary>
-    public IEnumerable<TableInfo> TablesOfIndex(string name) => NeedsOf(ObjectId.OfIndex(name)).Select(static one => one.Record);
+    public IEnumerable<TableDescriptor> TablesOfIndex(string name) => NeedsOf(ObjectId.OfIndex(name)).Select(static one => one.Record);
 
     /// <summary>Returns a sequence of CREATE SEQUENCE; null if the database does not have it, and for no id.</summary>
-    public TableInfo? FindSequence(long? id) => id is null ? null
+    public TableDescriptor? FindSequence(long? id) => id is null ? null
         : NeedsOf(ObjectId.OfSequence(id.Value)).FirstOrDefault(static one => one.On.Kind == ObjectKind.Schema)?.Record;
 
     /// <summary>Returns the sequences of CREATE SEQUENCE that some columns own.</summary>
-    public IEnumerable<TableInfo> OwnedBy(IEnumerable<ColumnSpec> columns) =>
-        columns.Select(column => FindSequence(column.OwnedSequence)).OfType<TableInfo>();
+    public IEnumerable<TableDescriptor> OwnedBy(IEnumerable<ColumnSpec> columns) =>
+        columns.Select(column => FindSequence(column.OwnedSequence)).OfType<TableDescriptor>();
 
     /// <summary>Returns the record with an identity; null if the database does not have it.</summary>
-    public TableInfo? FindRecord(long identity) =>
+    public TableDescriptor? FindRecord(long identity) =>
         index.Find(database, ObjectId.OfRecord(identity), isDependent: true).Select(recordOf).FirstOrDefault();
 
     /// <summary>Returns the uses of a record and of its parts, each with the record that has it.</summary>
-    public IEnumerable<(TableInfo User, ObjectUse Use)> UsesOf(long identity) =>
+    public IEnumerable<(TableDescriptor User, ObjectUse Use)> UsesOf(long identity) =>
         from user in index.Find(database, ObjectId.OfRecord(identity), isDependent: false).Select(recordOf)
         orderby user.Id
         from use in ObjectUses.Of(user)
@@ -42,13 +42,13 @@ internal sealed class ObjectGraph(DependencyIndex index, string database, Func<s
         select (user, use);
 
     /// <summary>Returns the records that a view needs, directly or through other views.</summary>
-    public List<TableInfo> SourcesOf(TableInfo view)
+    public List<TableDescriptor> SourcesOf(TableDescriptor view)
     {
-        var (found, seen) = (new List<TableInfo> { view }, new HashSet<long>());
+        var (found, seen) = (new List<TableDescriptor> { view }, new HashSet<long>());
         for (var i = 0; i < found.Count; i++)
         {
             var uses = found[i].Spec.Kind == RecordKind.View ? found[i].Spec.Uses : [];
-            found.AddRange(uses.Select(static use => use.Record).Where(seen.Add).Select(FindRecord).OfType<TableInfo>());
+            found.AddRange(uses.Select(static use => use.Record).Where(seen.Add).Select(FindRecord).OfType<TableDescriptor>());
         }
 
         return found[1..];

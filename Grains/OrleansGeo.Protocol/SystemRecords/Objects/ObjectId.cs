@@ -21,19 +21,20 @@ internal enum ObjectKind
     Index,
     Collation,
 
-    /// <summary>Any record, by its <see cref="TableInfo.Identity"/>. An <see cref="ObjectUse"/> refers to this.</summary>
+    /// <summary>Any record, by its <see cref="TableDescriptor.Identity"/>. An <see cref="ObjectUse"/> refers to this.</summary>
     Record,
 }
 
 /// <summary>Identifies an object within its database.</summary>
 /// <param name="Kind">Its kind.</param>
-/// <param name="Id">The id of its table or sequence. For a column or its default, that is the <see cref="TableInfo.Identity"/>.</param>
+/// <param name="Id">The id of its table or sequence. For a column or its default, that is the identity of the table.</param>
 /// <param name="Column">The id of its column.</param>
 /// <param name="Name">The name of an object that has no id of its own.</param>
 internal readonly record struct ObjectId(ObjectKind Kind, long Id = 0, int Column = 0, string Name = "")
 {
     /// <summary>Returns the id of the table or sequence that a record defines.</summary>
-    public static ObjectId Of(TableInfo relation) => SequenceObjects.Is(relation.Spec) ? OfSequence(relation.Id) : OfTable(relation.Id);
+    public static ObjectId Of(TableDescriptor relation) =>
+        SequenceObjects.Is(relation.Spec) ? OfSequence(relation.Id) : OfTable(relation.Id);
 
     public static ObjectId OfSchema(string name) => new(ObjectKind.Schema, Name: name);
 

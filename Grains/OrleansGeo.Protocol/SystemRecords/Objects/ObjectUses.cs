@@ -6,31 +6,32 @@ namespace OrleansGeo.Protocol;
 internal static class ObjectUses
 {
     /// <summary>Returns all that a record needs. A use ends with the column that has it.</summary>
-    public static IEnumerable<ObjectUse> Of(TableInfo record) =>
+    public static IEnumerable<ObjectUse> Of(TableDescriptor record) =>
         record.Spec.Uses.Where(use => use.User != UserKind.Column || record.ColumnIds.Contains(use.UserId))
             .Concat(record.Spec.Indexes.SelectMany(static index => index.Functions)).Concat(TypesIn(record))
             .Concat(UsesInTrees(record));
 
     /// <summary>Returns the links of all trees in a record.</summary>
-    public static IEnumerable<TreeLink> LinksIn(TableInfo record) => TreesIn(record).SelectMany(static one => one.Tree.Links);
+    public static IEnumerable<TreeLink> LinksIn(TableDescriptor record) => TreesIn(record).SelectMany(static one => one.Tree.Links);
 
     /// <summary>Returns the functions, sequences and types that the trees in a record need.</summary>
-    public static IEnumerable<ObjectUse> UsesInTrees(TableInfo record) =>
+    public static IEnumerable<ObjectUse> UsesInTrees(TableDescriptor record) =>
         TreesIn(record).SelectMany(static one => one.Tree.Links.Select(link => new ObjectUse(link.Record, link.Part, one.User, one.Id)));
 
     /// <summary>True if a use means the sequence of a column, and not the column itself.</summary>
-    public static bool IsOfSerial(ObjectUse use, TableInfo needed) => needed.Spec.Kind == RecordKind.Table && use.Part != ObjectUse.Whole
+    public static bool IsOfSerial(ObjectUse use, TableDescriptor needed) =>
+        needed.Spec.Kind == RecordKind.Table && use.Part != ObjectUse.Whole
         && use.User is UserKind.Default or UserKind.Check or UserKind.Routine;
 
     /// <summary>Returns the check with an <see cref="ObjectUse.UserId"/>.</summary>
-    public static CheckSpec CheckOf(TableInfo record, int id) => ChecksOf(record).ElementAt(id);
+    public static CheckSpec CheckOf(TableDescriptor record, int id) => ChecksOf(record).ElementAt(id);
 
     /// <summary>Returns the indexes that have a use.</summary>
-    public static IEnumerable<IndexSpec> IndexesWith(TableInfo record, ObjectUse use) => record.Spec.Indexes.Where(index =>
+    public static IEnumerable<IndexSpec> IndexesWith(TableDescriptor record, ObjectUse use) => record.Spec.Indexes.Where(index =>
         index.Functions.Contains(use) || index.Trees.Any(tree => tree.Links.Any(link => link.Record == use.Record)));
 
     /// <summary>Returns the types that the columns of a table need, or the one that a domain is based on.</summary>
-    public static IEnumerable<ObjectUse> TypesIn(TableInfo record)
+    public static IEnumerable<ObjectUse> TypesIn(TableDescriptor record)
     {
         // The column of the record of a type has that type itself.
         var isOfType = record.Spec.Kind == RecordKind.Type;
@@ -48,13 +49,13 @@ internal static class ObjectUses
     /// <summary>Returns some records, and then the views, routines and types that they need, directly or through each other.</summary>
     /// <param name="records">The records.</param>
     /// <param name="find">Returns the record with an identity, or null to leave it out.</param>
-    public static List<TableInfo> WithNeeded(IEnumerable<TableInfo> records, Func<long, TableInfo?> find)
+    public static List<TableDescriptor> WithNeeded(IEnumerable<TableDescriptor> records, Func<long, TableDescriptor?> find)
     {
         var found = records.ToList();
         var seen = found.Select(static record => record.Identity).ToHashSet();
         for (var i = 0; i < found.Count; i++)
         {
-            var needed = Of(found[i]).Select(static use => use.Record).Where(seen.Add).Select(find).OfType<TableInfo>();
+            var needed = Of(found[i]).Select(static use => use.Record).Where(seen.Add).Select(find).OfType<TableDescriptor>();
             found.AddRange(needed.Where(static record => record.Spec.Kind != RecordKind.Table));
         }
 
@@ -62,7 +63,7 @@ internal static class ObjectUses
     }
 
     /// <summary>True if a record has an <see cref="ObjectUse.Part"/>.</summary>
-    public static bool HasPart(TableInfo record, int part) => part == ObjectUse.Whole || record.Spec.Kind switch
+    public static bool HasPart(TableDescriptor record, int part) => part == ObjectUse.Whole || record.Spec.Kind switch
     {
         RecordKind.Routines => record.Spec.Routines.Any(routine => routine.Id == part),
         RecordKind.View => part <= record.Spec.View!.Columns.Length,
@@ -70,7 +71,7 @@ internal static class ObjectUses
     };
 
     /// <summary>Returns the sorted ids of the columns of a primary key; none if SQL has dropped it.</summary>
-    public static IEnumerable<int> KeyOf(TableInfo table)
+    public static IEnumerable<int> KeyOf(TableDescriptor table)
     {
         var added = table.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey);
         var names = added?.ColumnNames() ?? (table.Spec.PrimaryKeyName is "" ? [] : table.Spec.PrimaryKey);
@@ -86,7 +87,7 @@ internal static class ObjectUses
     };
 
     /// <summary>Names the part of a record that has a use, such as "column mood of table people".</summary>
-    public static string DescribeUser(TableInfo record, ObjectUse use) => use.User switch
+    public static string DescribeUser(TableDescriptor record, ObjectUse use) => use.User switch
     {
         UserKind.Trigger =>
             $"trigger {record.Spec.Triggers.First(one => one.Id == use.UserId).Name} on {RowlessObjects.Describe(record.Spec)}",
@@ -97,7 +98,7 @@ internal static class ObjectUses
     };
 
     /// <summary>Does the same for an <see cref="ObjectUse.Part"/>.</summary>
-    public static string Describe(TableInfo record, int part)
+    public static string Describe(TableDescriptor record, int part)
     {
         var whole = SequenceObjects.Is(record.Spec) ? $"sequence {record.Spec.Name}" : RowlessObjects.Describe(record.Spec);
         if (part == ObjectUse.Whole || record.Spec.Kind != RecordKind.Table)
@@ -109,10 +110,10 @@ internal static class ObjectUses
             : $"column {record.Spec.Columns[record.ColumnIds.IndexOf(part)].Name} of {whole}";
     }
 
-    private static IEnumerable<CheckSpec> ChecksOf(TableInfo record) =>
+    private static IEnumerable<CheckSpec> ChecksOf(TableDescriptor record) =>
         record.Spec.Checks.Concat(record.PendingChecks.Select(static pending => pending.Check));
 
-    private static IEnumerable<(ExpressionTree Tree, UserKind User, int Id)> TreesIn(TableInfo record)
+    private static IEnumerable<(ExpressionTree Tree, UserKind User, int Id)> TreesIn(TableDescriptor record)
     {
         foreach (var (number, check) in ChecksOf(record).Index().Where(static one => one.Item.Tree is not null))
         {

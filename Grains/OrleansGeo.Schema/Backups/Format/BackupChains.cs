@@ -34,7 +34,7 @@ internal sealed class BackupChains(IEnumerable<StoredBackup> found)
         backup with { Info = backup.Info! with { IsComplete = false, Tables = [] }, Damage = damage, IsUnavailable = true };
 
     // Keys never change, and each change of a name, column or index raises the schema version. Losing a former name is a second change.
-    private static bool CanBecome(TableInfo earlier, TableInfo later)
+    private static bool CanBecome(TableDescriptor earlier, TableDescriptor later)
     {
         var changes = Renames(earlier.Spec.Name, later.Spec.Name, later.FormerNames)
             + earlier.IndexStates.Select(static index => index.Id).Except(later.IndexStates.Select(static index => index.Id)).Count()
@@ -57,7 +57,7 @@ internal sealed class BackupChains(IEnumerable<StoredBackup> found)
         static int Renames(string before, string after, ImmutableArray<string> former) =>
             before == after ? 0 : former.Contains(before) ? 1 : 2;
 
-        static IEnumerable<int> KeyOf(TableInfo table) =>
+        static IEnumerable<int> KeyOf(TableDescriptor table) =>
             table.Spec.PrimaryKey.Select(name => table.ColumnIds.ElementAtOrDefault(table.IndexOf(name)));
     }
 

@@ -32,7 +32,7 @@ internal sealed record BackupHeader(
     public string Folder => $"{Name}/{Id}";
 
     /// <summary>Returns the format of a new backup of some tables.</summary>
-    public static int FormatOf(IEnumerable<TableInfo> tables) =>
+    public static int FormatOf(IEnumerable<TableDescriptor> tables) =>
         tables.Any(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null) ? WithFourthVersion : DefaultFormat;
 
     /// <summary>True if another cluster, or another installation of this one, has certainly written the backup.</summary>
@@ -57,14 +57,14 @@ internal sealed record ManifestTable(
     /// <summary>The counters of its sequences, in the order of their columns; null if it has none.</summary>
     public SavedSequence[]? Sequences { get; init; }
 
-    public static ManifestTable Of(TableInfo table, IEnumerable<BackupPart> parts) => new(
+    public static ManifestTable Of(TableDescriptor table, IEnumerable<BackupPart> parts) => new(
         table.Spec.Name,
         [.. table.Spec.Columns.Zip(table.ColumnIds, ManifestColumn.Of)],
         table.Spec.PrimaryKey,
         SystemRecords.Encode(table with { Earlier = [] }),
         [.. parts]);
 
-    public TableInfo DecodeTable() => SystemRecords.DecodeTable(Record, HlcTimestamp.Zero).Info;
+    public TableDescriptor DecodeTable() => SystemRecords.DecodeTable(Record, HlcTimestamp.Zero).Info;
 }
 
 /// <summary>A column, and the id under which rows store it.</summary>

@@ -60,7 +60,7 @@ internal static class ManifestRules
         && part is { Rows: >= 0, Bytes: >= 0 };
 
     // The restore checks the definition of the table with CatalogRules. These are the other fields of its record.
-    private static bool IsConsistent(TableInfo table)
+    private static bool IsConsistent(TableDescriptor table)
     {
         var (spec, ids) = (table.Spec, table.ColumnIds);
         string[] names =

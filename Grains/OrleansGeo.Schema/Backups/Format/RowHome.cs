@@ -3,7 +3,7 @@ namespace OrleansGeo.Schema.Backups;
 /// <summary>The home region of rows, and the regions that they must not leave; none if they may be anywhere. Pure.</summary>
 internal sealed record RowHome(string Region, ImmutableArray<string> Within)
 {
-    public static RowHome Of(DatabaseSpec database, TableInfo table, long partition)
+    public static RowHome Of(DatabaseSpec database, TableDescriptor table, long partition)
     {
         // A partition that its table has left has old versions of rows, which stay in their super region.
         if (table.FormerHomeOf(partition) is { } former && Domicile.GroupOf(database, former) is not null)
@@ -26,7 +26,7 @@ internal sealed record RowHome(string Region, ImmutableArray<string> Within)
         view.TableOf(partition)?.Info is { } table ? Current(view, table, partition, at) : null;
 
     /// <summary>The same for a partition of a table whose record may be gone. A successor binds the rows of the same region.</summary>
-    public static RowHome? Current(SystemView view, TableInfo then, long partition, HlcTimestamp? at = null)
+    public static RowHome? Current(SystemView view, TableDescriptor then, long partition, HlcTimestamp? at = null)
     {
         if (TableSuccession.TodayOf(view, then) is not { } table || view.DatabaseOrDropped(table.Database) is not { } database
             || database.Id > table.Id)
@@ -50,6 +50,6 @@ internal sealed record RowHome(string Region, ImmutableArray<string> Within)
     /// <summary>True if the rows may be in every region in which those of another home may be.</summary>
     public bool Allows(RowHome other) => Within.IsEmpty || (!other.Within.IsEmpty && other.Within.All(Within.Contains));
 
-    private static bool IsLeft(TableInfo table, long partition, HlcTimestamp at) =>
+    private static bool IsLeft(TableDescriptor table, long partition, HlcTimestamp at) =>
         table.HomeOf(partition) is { Length: 0 } && PastTables.At(table, at).HomeOf(partition) is not { Length: > 0 };
 }

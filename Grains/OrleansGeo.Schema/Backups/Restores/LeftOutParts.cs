@@ -8,7 +8,7 @@ internal sealed class LeftOutParts
     private readonly List<string> _names = [];
 
     /// <inheritdoc cref="DetachedTables.Detach"/>
-    public TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along, bool showsCopies = false)
+    public TableDescriptor Detach(TableDescriptor table, IReadOnlyCollection<long> along, bool showsCopies = false)
     {
         var detached = DetachedTables.Detach(table, along, showsCopies);
         _names.AddRange(DetachedTables.LeftOut(table.Spec, detached.Spec));
@@ -19,7 +19,7 @@ internal sealed class LeftOutParts
     /// Returns a record without the defaults and checks that have some trees. A function keeps the texts of its defaults, which are then
     /// bound at each call, like its body.
     /// </summary>
-    public TableInfo RemoveExpressions(TableInfo record, Func<ExpressionTree, bool> isRemoved)
+    public TableDescriptor RemoveExpressions(TableDescriptor record, Func<ExpressionTree, bool> isRemoved)
     {
         var spec = record.Spec;
         _names.AddRange(spec.Columns.Where(one => Has(one.Tree)).Select(one => $"default of column {one.Name} of {spec.Name}"));
@@ -35,14 +35,14 @@ internal sealed class LeftOutParts
     }
 
     /// <summary>Returns a table without some of its indexes.</summary>
-    public TableInfo RemoveIndexes(TableInfo table, IndexSpec[] indexes)
+    public TableDescriptor RemoveIndexes(TableDescriptor table, IndexSpec[] indexes)
     {
         _names.AddRange(indexes.Select(static index => $"index {index.Name}"));
         return indexes.Select(index => table.IndexStates[table.Spec.Indexes.IndexOf(index)].Id).Aggregate(table, IndexSteps.Removed);
     }
 
     /// <summary>Names the survival goal of a table if its new record lacks it.</summary>
-    public void NoteGoal(TableInfo original, TableInfo table) => _names.AddRange(
+    public void NoteGoal(TableDescriptor original, TableDescriptor table) => _names.AddRange(
         DetachedTables.LostGoal(original.Spec, table.Spec).Select(goal => $"{goal} of {original.Spec.Name}"));
 
     /// <summary>Returns the end of the description of the operation.</summary>

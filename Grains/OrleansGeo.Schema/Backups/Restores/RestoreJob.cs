@@ -95,7 +95,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         return await RestoreSequencesAsync(scope, job, state, [.. tables.Select(static table => table.Info)]);
     }
 
-    private async Task<JobStep> RestoreSequencesAsync(RequestState scope, JobState job, RestoreState state, TableInfo[] tables)
+    private async Task<JobStep> RestoreSequencesAsync(RequestState scope, JobState job, RestoreState state, TableDescriptor[] tables)
     {
         var sequences = new SavedSequences(core);
         (var values, GeoError? error) = (state.Sequences!, null);
@@ -123,7 +123,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         ];
     }
 
-    private static BackupTask TaskOf(RestoreState state, RestoredPart part, TableInfo table)
+    private static BackupTask TaskOf(RestoreState state, RestoredPart part, TableDescriptor table)
     {
         var target = new RestoreTarget(SystemRecords.Encode(table), part.Partition, state.At);
         BackupTask task = part switch

@@ -61,7 +61,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             ? (plan.Finish(RestoreJob.Restore, what, manifest.Backup.At, spec.Backup.Location, manifest.Backup.Folder), null)
             : (null, error);
 
-        string NameOf(TableInfo record) => spec.Tables.GetValueOrDefault(entries[record.Id].Name, entries[record.Id].Name);
+        string NameOf(TableDescriptor record) => spec.Tables.GetValueOrDefault(entries[record.Id].Name, entries[record.Id].Name);
     }
 
     public async Task<(PlannedOperation? Planned, GeoError? Error)> PlanCopyAsync(
@@ -90,7 +90,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, BackupCatalog.NoTable(name.Table, schema));
         }
 
-        Func<long, TableInfo?> findFormer = identity => schema.Tables.FirstOrDefault(one => one.Identity == identity);
+        Func<long, TableDescriptor?> findFormer = identity => schema.Tables.FirstOrDefault(one => one.Identity == identity);
         if (ReferenceEquals(original, dropped?.Info))
         {
             (findFormer, error) = await UsedObjects.ReadBeforeDropAsync(core, scope, dropped);
@@ -121,7 +121,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     }
 
     // Under its own name a table is for use, so it must not lose an index. Under another name it is a copy.
-    private static List<TableInfo> Complete(Plan plan, List<TableInfo> chosen, Func<TableInfo, bool> isCopy, out GeoError? error)
+    private static List<TableDescriptor> Complete(
+        Plan plan, List<TableDescriptor> chosen, Func<TableDescriptor, bool> isCopy, out GeoError? error)
     {
         var along = chosen.Select(static one => one.Identity).ToHashSet();
         var copies = chosen.Where(isCopy).Select(static one => one.Identity).ToHashSet();
@@ -133,7 +134,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     }
 
     // A partition without a region was emptied when its table stopped being regional by row.
-    private static TableInfo WithRows(TableInfo table, Func<long, bool> mayHaveRows) =>
+    private static TableDescriptor WithRows(TableDescriptor table, Func<long, bool> mayHaveRows) =>
         table with { Partitions = table.Partitions.RemoveAll(partition => partition.Region.Length == 0 || !mayHaveRows(partition.Id)) };
 
     // A row that moved is deleted in one partition and written in another. If these become one, the deletion must come first.
@@ -145,7 +146,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     }
 
     // The locality that a table had at the moment of a copy may let its rows leave the regions to which they are bound now.
-    private (TableInfo Table, GeoError? Error) KeptAtHome(TableInfo original, DatabaseSpec database)
+    private (TableDescriptor Table, GeoError? Error) KeptAtHome(TableDescriptor original, DatabaseSpec database)
     {
         var left = original.Partitions.Select(partition => RowHome.Current(core.View, original, partition.Id) is { } home
             && !home.Allows(RowHome.Of(database, original, partition.Id)) ? home : null).FirstOrDefault(static home => home is not null);
@@ -194,7 +195,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     }
 
     private async Task<GeoError?> AddAsync(
-        RequestState scope, Plan plan, TableInfo original, string name, ImmutableArray<BackupPart> stored, PartsOf partsOf)
+        RequestState scope, Plan plan, TableDescriptor original, string name, ImmutableArray<BackupPart> stored, PartsOf partsOf)
     {
         var database = plan.Database.Spec;
         if (core.View.FindTable(new(database.Name, name)) is not null || plan.Tables.Contains(name))
@@ -225,7 +226,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         foreach (var partition in table.Partitions)
         {
             var (placed, unplaced) = await _placement.PlaceNewAsync(
-                scope, Placement.RangeNeeds.Of(database, table, partition.Id)!, "regions");
+                scope, TableNeeds.Of(database, table, partition.Id)!, "regions");
             if (placed is null)
             {
                 return unplaced;

@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Original">The table whose rows it gets.</param>
 /// <param name="Table">Its record, with the foreign keys of the original.</param>
 /// <param name="Name">The name that it gets when it is complete.</param>
-internal sealed record RestoredTable(TableInfo Original, TableInfo Table, string Name);
+internal sealed record RestoredTable(TableDescriptor Original, TableDescriptor Table, string Name);
 
 /// <summary>
 /// Makes the tables of a restore or copy refer to each other as their originals did. All show the same moment, so a valid key stays valid.
@@ -13,7 +13,7 @@ internal sealed record RestoredTable(TableInfo Original, TableInfo Table, string
 internal static class RestoredForeignKeys
 {
     /// <summary>Returns the records of the tables, and the names of the keys that are left out.</summary>
-    public static (TableInfo[] Tables, List<string> LeftOut) Link(List<RestoredTable> tables, RegionMapping regions)
+    public static (TableDescriptor[] Tables, List<string> LeftOut) Link(List<RestoredTable> tables, RegionMapping regions)
     {
         var leftOut = new List<string>();
         var linked = tables.ConvertAll(child => ForeignKeyStates.With(child.Table, KeysOf(child)));

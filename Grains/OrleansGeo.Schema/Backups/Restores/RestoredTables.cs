@@ -10,7 +10,7 @@ internal static class RestoredTables
     /// <param name="regions">The mapping of regions.</param>
     /// <param name="before">The regions of the original database. Rows of a region that it had dropped stay without a home.</param>
     public static GeoError? Check(
-        TableInfo original, string name, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)
+        TableDescriptor original, string name, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)
     {
         var spec = SpecOf(original, name, database, regions);
         var error = CatalogRules.Check(spec, database, out _) ?? CheckRows(original, spec, database, regions, before);
@@ -19,7 +19,7 @@ internal static class RestoredTables
 
     /// <summary>Returns null unless the new table lets rows leave the regions that they were bound to, without a mapping.</summary>
     public static GeoError? CheckHomes(
-        TableInfo original, ImmutableArray<BackupPart> parts, TableInfo table, DatabaseSpec database, RegionMapping regions)
+        TableDescriptor original, ImmutableArray<BackupPart> parts, TableDescriptor table, DatabaseSpec database, RegionMapping regions)
     {
         foreach (var partition in original.Partitions)
         {
@@ -40,7 +40,8 @@ internal static class RestoredTables
     }
 
     /// <summary>Returns the record of the new table. Columns keep their ids and added defaults, so that stored rows stay valid.</summary>
-    public static TableInfo Create(TableInfo original, string name, DatabaseSpec database, RegionMapping regions, ref long nextId)
+    public static TableDescriptor Create(
+        TableDescriptor original, string name, DatabaseSpec database, RegionMapping regions, ref long nextId)
     {
         var spec = SpecOf(original, name, database, regions);
         var empty = CatalogChanges.NewTable(nextId, database, spec);
@@ -71,11 +72,11 @@ internal static class RestoredTables
     }
 
     /// <summary>Returns the partition of the new table for the rows of a partition of the original.</summary>
-    public static long PartitionFor(TableInfo table, TablePartition original, RegionMapping regions) =>
+    public static long PartitionFor(TableDescriptor table, TablePartition original, RegionMapping regions) =>
         table.Spec.Locality is TableLocality.RegionalByRow ? table.PartitionIn(regions.Map(original.Region))!.Id : table.Id;
 
     // An index that was being added or dropped may not fit the rows, for example if it is unique.
-    private static TableSpec SpecOf(TableInfo original, string name, DatabaseSpec database, RegionMapping regions) =>
+    private static TableSpec SpecOf(TableDescriptor original, string name, DatabaseSpec database, RegionMapping regions) =>
         WithoutLostDefault(regions.Map(original.Spec), database) with
         {
             Name = name,
@@ -95,7 +96,7 @@ internal static class RestoredTables
     };
 
     private static GeoError? CheckRows(
-        TableInfo original, TableSpec spec, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)
+        TableDescriptor original, TableSpec spec, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)
     {
         if (spec.Locality is not TableLocality.RegionalByRow { Column: var column })
         {

@@ -10,18 +10,18 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="database">The database that gets the records.</param>
 /// <param name="saved">All records of the backup, or of the moment of the copy.</param>
 /// <param name="isSameDatabase">True if that is the database of their originals.</param>
-internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnumerable<TableInfo> saved, bool isSameDatabase)
+internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnumerable<TableDescriptor> saved, bool isSameDatabase)
 {
     private readonly ObjectGraph _objects = ObjectGraph.Of(view, database.Name);
-    private readonly ILookup<long, TableInfo> _saved = saved.ToLookup(static record => record.Identity);
+    private readonly ILookup<long, TableDescriptor> _saved = saved.ToLookup(static record => record.Identity);
 
     // The records of the database that take the place of others, by the identities of those.
-    private readonly Dictionary<long, TableInfo> _present = [];
+    private readonly Dictionary<long, TableDescriptor> _present = [];
 
     /// <summary>Returns the chosen records, and then those that must be restored with them.</summary>
     /// <param name="chosen">The chosen records.</param>
     /// <param name="leftOut">Removes the expressions whose sequences are neither restored nor present.</param>
-    public List<TableInfo> Complete(IEnumerable<TableInfo> chosen, LeftOutParts leftOut)
+    public List<TableDescriptor> Complete(IEnumerable<TableDescriptor> chosen, LeftOutParts leftOut)
     {
         var records = ObjectUses.WithNeeded(chosen, Resolve);
         var restored = records.Select(static one => one.Identity).ToHashSet();
@@ -36,11 +36,11 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     }
 
     /// <summary>Returns the indexes of one of the completed records whose functions the database has with other bodies.</summary>
-    public IndexSpec[] FindOutdatedIndexes(TableInfo record) =>
+    public IndexSpec[] FindOutdatedIndexes(TableDescriptor record) =>
         IndexedFunctions.FindOutdated(record.Spec, FindSaved, identity => _present.GetValueOrDefault(identity) ?? FindSaved(identity));
 
     /// <summary>True if the query of a view reads tables or views, and all of them have one of some identities.</summary>
-    public bool ShowsOnly(TableInfo record, HashSet<long> identities)
+    public bool ShowsOnly(TableDescriptor record, HashSet<long> identities)
     {
         var shown = record.Spec.Uses.Where(static use => use.User == UserKind.Record).Select(static use => use.Record)
             .Where(identity => FindSaved(identity)?.Spec.Kind is RecordKind.Table or RecordKind.View).ToList();
@@ -70,7 +70,7 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     }
 
     /// <inheritdoc cref="IndexedFunctions.HashOf"/>
-    public string? HashOfFunctions(IEnumerable<TableInfo> linked) => IndexedFunctions.HashOf(linked, _objects);
+    public string? HashOfFunctions(IEnumerable<TableDescriptor> linked) => IndexedFunctions.HashOf(linked, _objects);
 
     /// <summary>Returns the records with their new references.</summary>
     public List<RestoredTable> Link(List<RestoredTable> tables)
@@ -92,7 +92,7 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     private static int? TriggerFunctionIn(TableSpec record) =>
         StoredRoutines.In(record).FirstOrDefault(static one => one.Syntax.Result is { IsTrigger: true })?.Id;
 
-    private TableInfo LinkSequences(TableInfo record, HashSet<long> restored, LeftOutParts leftOut)
+    private TableDescriptor LinkSequences(TableDescriptor record, HashSet<long> restored, LeftOutParts leftOut)
     {
         var rest = leftOut.RemoveExpressions(record, tree => tree.Links.Select(TableExpression.LinkOf).Any(IsMissing));
         return TableExpressions.Relink(rest, link => Find(link) ?? link);
@@ -103,12 +103,12 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
             restored.Contains(link.Record) ? link : isSameDatabase ? SerialLinks.Find(link, _objects) : null;
     }
 
-    private TableInfo? FindSaved(long identity) => _saved[identity].FirstOrDefault();
+    private TableDescriptor? FindSaved(long identity) => _saved[identity].FirstOrDefault();
 
-    private TableInfo? FindOriginal(long identity) =>
+    private TableDescriptor? FindOriginal(long identity) =>
         isSameDatabase && _present.GetValueOrDefault(identity) is { } present && present.Identity == identity ? present : null;
 
-    private TableInfo? Resolve(long identity)
+    private TableDescriptor? Resolve(long identity)
     {
         var original = FindSaved(identity);
         var namesake = original is null ? null : view.Tables.GetValueOrDefault((database.Name, original.Spec.Name))?.Info;

@@ -13,7 +13,7 @@ internal static class ColumnChanges
     public const string BugKeepsCounter = "sequences.restart-keeps-counter";
 
     /// <summary>Returns the table after an alteration that <see cref="ColumnRules"/> allows.</summary>
-    public static TableInfo Apply(TableInfo table, TableAlteration alteration)
+    public static TableDescriptor Apply(TableDescriptor table, TableAlteration alteration)
     {
         var position = table.IndexOf(ColumnRules.ColumnOf(alteration));
         var (column, next) = (table.Spec.Columns[position], IndexSteps.Newer(table));
@@ -52,18 +52,18 @@ internal static class ColumnChanges
     };
 
     /// <summary>Returns a changed table that remembers the hidden columns which it has lost, with this change or earlier.</summary>
-    public static TableInfo NoteHiddenDrops(TableInfo before, TableInfo after) => after with
+    public static TableDescriptor NoteHiddenDrops(TableDescriptor before, TableDescriptor after) => after with
     {
         DroppedHiddenIds =
             before.DroppedHiddenIds.AddRange(before.ColumnIds.Where((_, i) => before.Spec.Columns[i].Hidden).Except(after.ColumnIds)),
     };
 
     /// <summary>Returns a table in whose column no null can be written, while an operation checks the existing rows.</summary>
-    public static TableInfo BeginNullCheck(TableInfo table, int position, string operation) => TableHistory.KeepColumns(
+    public static TableDescriptor BeginNullCheck(TableDescriptor table, int position, string operation) => TableHistory.KeepColumns(
         table, WithHistory(IndexSteps.Newer(table), position, history => history with { NullCheck = operation }));
 
     /// <summary>Returns a table whose column is not being checked.</summary>
-    public static TableInfo EndNullCheck(TableInfo table, int position, bool isNullable) => WithColumn(
+    public static TableDescriptor EndNullCheck(TableDescriptor table, int position, bool isNullable) => WithColumn(
         WithHistory(IndexSteps.Newer(table), position, static history => history with { NullCheck = null }),
         position,
         table.Spec.Columns[position] with { Nullable = isNullable });
@@ -77,7 +77,7 @@ internal static class ColumnChanges
 
     private static ColumnSpec Normal(ColumnSpec valid) => ColumnDefinitions.Check(valid, out var normal) is null ? normal : valid;
 
-    private static TableInfo Drop(TableInfo table, int position)
+    private static TableDescriptor Drop(TableDescriptor table, int position)
     {
         var id = table.ColumnIds[position];
         return table with
@@ -91,7 +91,7 @@ internal static class ColumnChanges
         };
     }
 
-    private static TableInfo Rename(TableInfo table, int position, string name)
+    private static TableDescriptor Rename(TableDescriptor table, int position, string name)
     {
         var (spec, former) = (table.Spec, table.Spec.Columns[position].Name);
         var renamed = table with
@@ -132,7 +132,7 @@ internal static class ColumnChanges
     }
 
     /// <summary>Returns a table whose column stores a wider type, without a declared one.</summary>
-    public static TableInfo Widen(TableInfo table, int position, DatumType type)
+    public static TableDescriptor Widen(TableDescriptor table, int position, DatumType type)
     {
         var column = table.Spec.Columns[position] with { SqlType = null };
         return WithColumn(
@@ -142,7 +142,7 @@ internal static class ColumnChanges
     }
 
     /// <summary>Returns a table with another definition of a column. Rows that do not store the column keep their value.</summary>
-    public static TableInfo WithColumn(TableInfo table, int position, ColumnSpec column)
+    public static TableDescriptor WithColumn(TableDescriptor table, int position, ColumnSpec column)
     {
         var missing = DatumWidening.To(column.Type, RowLayout.Of(table).Missing(position));
         var entry = new ColumnValue(table.ColumnIds[position], missing, KeepsNull: missing.IsNull);
@@ -154,7 +154,7 @@ internal static class ColumnChanges
         };
     }
 
-    private static TableInfo WithHistory(TableInfo table, int position, Func<ColumnHistory, ColumnHistory> change)
+    private static TableDescriptor WithHistory(TableDescriptor table, int position, Func<ColumnHistory, ColumnHistory> change)
     {
         var history = change(table.HistoryOf(position) ?? new(table.ColumnIds[position]));
         var others = table.ColumnHistories.RemoveAll(one => one.ColumnId == history.ColumnId);

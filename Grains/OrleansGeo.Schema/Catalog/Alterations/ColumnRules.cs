@@ -21,7 +21,7 @@ internal static class ColumnRules
     };
 
     /// <summary>Returns null when an alteration of a column is possible.</summary>
-    public static GeoError? Check(TableInfo table, TableAlteration alteration)
+    public static GeoError? Check(TableDescriptor table, TableAlteration alteration)
     {
         var name = ColumnOf(alteration);
         if (alteration is TableAlteration.DropFormerColumnName)
@@ -61,14 +61,14 @@ internal static class ColumnRules
     }
 
     /// <summary>Returns null when a column can store another type.</summary>
-    public static GeoError? CheckStorageChange(TableInfo table, string column) => InUse(
+    public static GeoError? CheckStorageChange(TableDescriptor table, string column) => InUse(
         column, "get another type",
         KeyUse(table, column) ?? RuleUse(table, column) ?? IndexUse(table, column)
         ?? (SequenceObjects.IsNumbered(table.Spec.Columns[table.IndexOf(column)]) ? "it has a sequence" : null))
         ?.WithState(SqlStates.FeatureNotSupported);
 
     /// <summary>Returns null when a table has a column with this name. A change never accepts a former name.</summary>
-    public static GeoError? CheckExists(TableInfo table, string name) =>
+    public static GeoError? CheckExists(TableDescriptor table, string name) =>
         table.IndexOf(name) < 0
             ? new(GeoErrorKind.NotFound, "column-not-found", $"{table.Spec.Name} has no column {DatumText.Quote(name)}", "column")
         : CurrentNameOf(table, name) is { } current
@@ -76,19 +76,20 @@ internal static class ColumnRules
         : null;
 
     /// <summary>Returns null unless a new column would take a name under which older clients use another column.</summary>
-    public static GeoError? CheckFree(TableInfo table, IEnumerable<ColumnSpec> added) =>
+    public static GeoError? CheckFree(TableDescriptor table, IEnumerable<ColumnSpec> added) =>
         added.Select(column => FormerNameInUse(table, column.Name)).FirstOrDefault(static error => error is not null);
 
-    private static GeoError? FormerNameInUse(TableInfo table, string name) => CurrentNameOf(table, name) is not { } current ? null : new(
+    private static GeoError? FormerNameInUse(
+        TableDescriptor table, string name) => CurrentNameOf(table, name) is not { } current ? null : new(
         GeoErrorKind.AlreadyExists, "former-name-in-use",
         $"{name} is a former name of the column {current}, which clients may still use: drop the former name first", "name");
 
     // Null unless the name is a former one.
-    private static string? CurrentNameOf(TableInfo table, string name) =>
+    private static string? CurrentNameOf(TableDescriptor table, string name) =>
         table.IndexOf(name) is >= 0 and var position && table.Spec.Columns[position].Name is var current && current != name
             ? current : null;
 
-    private static GeoError? CheckName(TableInfo table, string column, string name) =>
+    private static GeoError? CheckName(TableDescriptor table, string column, string name) =>
         CatalogRules.CheckName(name, "name", NameKind.Member) is { } invalid ? invalid
         : table.IndexOf(name) == table.IndexOf(column) ? null
         : table.IndexOf(name) >= 0 ? FormerNameInUse(table, name)
@@ -110,24 +111,24 @@ internal static class ColumnRules
     private static GeoError? InUse(string column, string change, string? use) =>
         use is null ? null : PlacementRules.Refusal("column-in-use", $"the column {column} cannot {change}: {use}", "column");
 
-    private static string? KeyUse(TableInfo table, string column) => table.IsKey(column) ? "it belongs to the primary key" : null;
+    private static string? KeyUse(TableDescriptor table, string column) => table.IsKey(column) ? "it belongs to the primary key" : null;
 
-    private static string? RegionUse(TableInfo table, string column) =>
+    private static string? RegionUse(TableDescriptor table, string column) =>
         table.Spec.Locality is TableLocality.RegionalByRow byRow && byRow.Column == column ? "it holds the region of each row" : null;
 
-    private static string? RuleUse(TableInfo table, string column) =>
+    private static string? RuleUse(TableDescriptor table, string column) =>
         table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
         && rule.Cases.Any(one => one.When.Any(test => test.Column == column)) ? "the region of each row is computed from it" : null;
 
-    private static string? ConstraintUse(TableInfo table, string column) =>
+    private static string? ConstraintUse(TableDescriptor table, string column) =>
         table.PendingType?.ColumnId == table.ColumnIds[table.IndexOf(column)] ? "its SQL type is being changed"
         : ConstraintRules.FindUse(table, column) is { } check ? $"the check {check.Name} uses it; set its SQL type to numeric instead"
         : null;
 
-    private static string? ExpiryUse(TableInfo table, string column) =>
+    private static string? ExpiryUse(TableDescriptor table, string column) =>
         table.Spec.Expiry?.Column == column ? "rows expire by it; change the expiry of the table first" : null;
 
-    private static string? IndexUse(TableInfo table, string column) =>
+    private static string? IndexUse(TableDescriptor table, string column) =>
         table.Spec.Indexes.FirstOrDefault(one => one.Uses(column)) is { } index
             ? $"the index {index.Name} contains it; drop the index first" : null;
 }

@@ -8,12 +8,12 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class TableAlterations(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
 {
-    public async Task<GeoResult<TableInfo>> AlterAsync(RequestState scope, TableRef name, TableAlteration alteration)
+    public async Task<GeoResult<TableDescriptor>> AlterAsync(RequestState scope, TableRef name, TableAlteration alteration)
     {
         var newName = (alteration as TableAlteration.Rename)?.Name ?? name.Table;
         if (alteration is TableAlteration.Rename && CatalogRules.CheckTableName(newName) is { } badName)
         {
-            return scope.Fail<TableInfo>(badName);
+            return scope.Fail<TableDescriptor>(badName);
         }
 
         var names = RequestIds.Names(name.Database, name.Table);
@@ -44,7 +44,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         return error is null ? (new([IndexRequests.Write(table, altered), .. released]), null) : (null, error);
     }
 
-    private ValueTask<GeoError?> CheckVersionAsync(RequestState scope, TableAlteration alteration, TableInfo altered) => alteration switch
+    private ValueTask<GeoError?> CheckVersionAsync(
+        RequestState scope, TableAlteration alteration, TableDescriptor altered) => alteration switch
     {
         TableAlteration.KeepVersions or TableAlteration.DropFormerName => default,
         TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,

@@ -9,7 +9,7 @@ namespace OrleansGeo.Schema;
 internal static class TableEdits
 {
     /// <summary>Returns a new table with a valid definition. It takes the ids of its partitions and indexes from a counter.</summary>
-    public static TableInfo Create(DatabaseSpec database, TableSpec spec, ref long nextId)
+    public static TableDescriptor Create(DatabaseSpec database, TableSpec spec, ref long nextId)
     {
         var table = CatalogChanges.NewTable(nextId, database, spec);
         var firstIndex = table.Id + table.Partitions.Length;
@@ -18,7 +18,7 @@ internal static class TableEdits
     }
 
     /// <summary>Adds columns. The inputs give the existing rows their values.</summary>
-    public static GeoError? TryAddColumns(TableChange change, DefaultInputs inputs, ref TableInfo table)
+    public static GeoError? TryAddColumns(TableChange change, DefaultInputs inputs, ref TableDescriptor table)
     {
         if ((CatalogRules.Check(change, table, out var added) ?? CheckNoSequence(table)) is { } invalid)
         {
@@ -48,7 +48,7 @@ internal static class TableEdits
     }
 
     /// <summary>Makes an alteration. For a rename, the caller must check that the name is valid and free.</summary>
-    public static GeoError? TryAlter(TableAlteration alteration, ref TableInfo table)
+    public static GeoError? TryAlter(TableAlteration alteration, ref TableDescriptor table)
     {
         var before = table;
         var error = TryApply(alteration, ref table);
@@ -57,7 +57,7 @@ internal static class TableEdits
     }
 
     /// <summary>Returns null unless a table is a sequence to which others refer. Only a draft changes these together with it.</summary>
-    public static GeoError? CheckNoUsedSequence(SystemView view, TableInfo table)
+    public static GeoError? CheckNoUsedSequence(SystemView view, TableDescriptor table)
     {
         var (objects, sequence) = (ObjectGraph.Of(view, table.Database), ObjectId.OfSequence(table.Id));
         return objects.DependentsOf(sequence).Concat(objects.OwnersOf(sequence)).FirstOrDefault() is not { } use ? null
@@ -67,7 +67,7 @@ internal static class TableEdits
                 "table");
     }
 
-    private static GeoError? TryApply(TableAlteration alteration, ref TableInfo table) => alteration switch
+    private static GeoError? TryApply(TableAlteration alteration, ref TableDescriptor table) => alteration switch
     {
         TableAlteration.Rename rename => TryRename(rename.Name, ref table),
         TableAlteration.KeepVersions keep => TryKeepVersions(keep.Time, ref table),
@@ -80,10 +80,10 @@ internal static class TableEdits
         _ => ColumnRules.Check(table, alteration) ?? ConstraintRules.Check(table = ColumnChanges.Apply(table, alteration)),
     };
 
-    private static GeoError? CheckNoSequence(TableInfo table) => !SequenceObjects.Is(table.Spec) ? null : DefinitionErrors.Of(
+    private static GeoError? CheckNoSequence(TableDescriptor table) => !SequenceObjects.Is(table.Spec) ? null : DefinitionErrors.Of(
         Expressions.SqlStates.WrongObjectType, "bad-sequence", $"{table.Spec.Name} is a sequence; change it with ALTER SEQUENCE", "table");
 
-    private static GeoError? TryRename(string name, ref TableInfo table)
+    private static GeoError? TryRename(string name, ref TableDescriptor table)
     {
         var former = table.Spec.Name;
         table = IndexSteps.Newer(table) with
@@ -95,14 +95,14 @@ internal static class TableEdits
     }
 
     // No request depends on the setting, so the ranges need not reject the earlier definition.
-    private static GeoError? TryKeepVersions(TimeSpan? time, ref TableInfo table)
+    private static GeoError? TryKeepVersions(TimeSpan? time, ref TableDescriptor table)
     {
         table = table.Spec.KeepVersions == time ? table
             : table with { Spec = table.Spec with { KeepVersions = time }, SchemaVersion = table.SchemaVersion + 1 };
         return KeepVersionsRules.Check(time);
     }
 
-    private static GeoError? TryDropFormerName(string name, ref TableInfo table)
+    private static GeoError? TryDropFormerName(string name, ref TableDescriptor table)
     {
         if (!table.FormerNames.Contains(name))
         {
@@ -114,7 +114,7 @@ internal static class TableEdits
         return null;
     }
 
-    private static GeoError? TryDropCheck(string name, ref TableInfo table)
+    private static GeoError? TryDropCheck(string name, ref TableDescriptor table)
     {
         if (!ConstraintRules.WithPending(table).Checks.Any(check => check.Name == name))
         {
@@ -126,7 +126,7 @@ internal static class TableEdits
         return null;
     }
 
-    private static GeoError? TryDropForeignKey(string name, ref TableInfo table)
+    private static GeoError? TryDropForeignKey(string name, ref TableDescriptor table)
     {
         var rest = table.Spec.ForeignKeys.RemoveAll(key => key.Name == name);
         if (rest.Length == table.Spec.ForeignKeys.Length)

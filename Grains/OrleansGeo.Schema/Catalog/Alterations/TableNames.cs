@@ -33,7 +33,7 @@ internal static class TableNames
         WriteKind.Put, SystemKeys.FormerTableName(name.Database, name.Table), SystemRecords.EncodeNextId(table), Precondition.None);
 
     /// <summary>Returns the writes that free former names of a table. A name that belongs to another table stays.</summary>
-    public static IEnumerable<KeyWrite> Release(SystemView view, TableInfo table, IEnumerable<string> names) => names
+    public static IEnumerable<KeyWrite> Release(SystemView view, TableDescriptor table, IEnumerable<string> names) => names
         .Where(name => view.FormerTableNames.GetValueOrDefault((table.Database, name), table.Id) == table.Id)
         .Select(name => KeyWrite.Nothing(SystemKeys.FormerTableName(table.Database, name)));
 

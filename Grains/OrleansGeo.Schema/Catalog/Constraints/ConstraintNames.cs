@@ -10,7 +10,7 @@ internal static class ConstraintNames
             or TableAlteration.RenameForeignKey;
 
     /// <summary>Returns null if the renamed object exists. The caller must check the constraints of the changed table.</summary>
-    public static GeoError? TryApply(TableInfo table, TableAlteration alteration, out TableInfo changed)
+    public static GeoError? TryApply(TableDescriptor table, TableAlteration alteration, out TableDescriptor changed)
     {
         var spec = table.Spec;
         changed = IndexSteps.Newer(table);

@@ -39,25 +39,26 @@ internal static class ConstraintRules
     }
 
     /// <summary>Does the same for a changed table, with the checks that are being added.</summary>
-    public static GeoError? Check(TableInfo table) => Check(WithPending(table), out _);
+    public static GeoError? Check(TableDescriptor table) => Check(WithPending(table), out _);
 
     /// <summary>Returns the definition of a table with the checks that are being added. They come last.</summary>
-    public static TableSpec WithPending(TableInfo table) =>
+    public static TableSpec WithPending(TableDescriptor table) =>
         table.Spec with { Checks = [.. table.Spec.Checks, .. table.PendingChecks.Select(static one => one.Check)] };
 
     /// <summary>Returns the first check that uses a column, even one that is being added; null if there is none.</summary>
-    public static CheckSpec? FindUse(TableInfo table, string column) =>
+    public static CheckSpec? FindUse(TableDescriptor table, string column) =>
         WithPending(table).Checks.FirstOrDefault(check => Uses(table.Spec, check, column));
 
     /// <summary>Returns a table without some checks, including those that are being added.</summary>
-    public static TableInfo Without(TableInfo table, Predicate<CheckSpec> isDropped) => table with
+    public static TableDescriptor Without(TableDescriptor table, Predicate<CheckSpec> isDropped) => table with
     {
         Spec = table.Spec with { Checks = table.Spec.Checks.RemoveAll(isDropped) },
         PendingChecks = table.PendingChecks.RemoveAll(pending => isDropped(pending.Check)),
     };
 
     /// <summary>Returns a table without the checks that use a column.</summary>
-    public static TableInfo WithoutUses(TableInfo table, string column) => Without(table, check => Uses(table.Spec, check, column));
+    public static TableDescriptor WithoutUses(TableDescriptor table, string column) =>
+        Without(table, check => Uses(table.Spec, check, column));
 
     private static bool Uses(TableSpec table, CheckSpec check, string column) => TableExpression.Of(check).InputsIn(table).Contains(column);
 

@@ -36,6 +36,6 @@ internal static class RequestedExpressions
             one.Tree is not null || known.Contains(one.Text) ? one : one.With(one.Bind(table.Spec), table.Spec, storesTree: true);
     }
 
-    private static HashSet<string> TextsOf(TableInfo table) =>
+    private static HashSet<string> TextsOf(TableDescriptor table) =>
         [.. TableExpressions.In(ConstraintRules.WithPending(table)).Where(static one => one.Tree is null).Select(static one => one.Text)];
 }

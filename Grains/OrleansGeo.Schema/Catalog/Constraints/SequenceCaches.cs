@@ -7,7 +7,7 @@ internal static class SequenceCaches
     /// Gives the table a new version, and returns null when every live node has it. The ranges still accept the earlier version, so that
     /// the transaction of the caller can commit.
     /// </summary>
-    public static async Task<GeoError?> DropAsync(GatewayServices core, RequestState caller, TableInfo table)
+    public static async Task<GeoError?> DropAsync(GatewayServices core, RequestState caller, TableDescriptor table)
     {
         var scope = core.Host.NewRequest(caller.Remaining);
         var request = new CatalogRequest(

@@ -16,7 +16,7 @@ internal sealed class SequenceLinks
 
     private readonly SystemView _view;
     private readonly ImmutableArray<KeyWrite>.Builder _writes;
-    private readonly SortedDictionary<long, (TableInfo Table, int Position)> _written = [];
+    private readonly SortedDictionary<long, (TableDescriptor Table, int Position)> _written = [];
     private readonly SortedDictionary<long, TableRecord> _needed = [];
 
     /// <summary>Begins with the writes of a change.</summary>
@@ -96,20 +96,20 @@ internal sealed class SequenceLinks
         return null;
     }
 
-    private static TableInfo? TableOf(KeyWrite write) => !write.Value.IsEmpty && SystemKeys.IsOfTable(write.Key)
+    private static TableDescriptor? TableOf(KeyWrite write) => !write.Value.IsEmpty && SystemKeys.IsOfTable(write.Key)
         && SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info is var table && !UnfinishedTables.IsName(table.Spec.Name)
             ? table : null;
 
     private static bool HasTemporarySequence(ColumnSpec column) =>
         SequenceObjects.NameIn(column) is { } name && TemporaryNames.IsTable(name);
 
-    private static IEnumerable<long> SequencesOf(TableInfo table) =>
+    private static IEnumerable<long> SequencesOf(TableDescriptor table) =>
         table.Spec.Columns.SelectMany(static one => (long?[])[one.UsedSequence, one.OwnedSequence]).OfType<long>();
 
-    private TableInfo? Find(string database, long? id) =>
+    private TableDescriptor? Find(string database, long? id) =>
         id is { } known && _written.TryGetValue(known, out var own) ? own.Table : ObjectGraph.Of(_view, database).FindSequence(id);
 
-    private TableInfo Linked(TableInfo table) =>
+    private TableDescriptor Linked(TableDescriptor table) =>
         table with { Spec = table.Spec with { Columns = [.. table.Spec.Columns.Select(column => Linked(table.Database, column))] } };
 
     private ColumnSpec Linked(string database, ColumnSpec column) => SequenceObjects.NameIn(column) is { } name
@@ -118,7 +118,7 @@ internal sealed class SequenceLinks
             ? SequenceObjects.Using(column, sequence.Id, sequence.Spec.Name)
             : column;
 
-    private void NoteNeeded(TableInfo table)
+    private void NoteNeeded(TableDescriptor table)
     {
         // A successor takes the name of the table that it replaces.
         var before = (_view.TableOf(table.Id) ?? _view.Tables.GetValueOrDefault((table.Database, table.Spec.Name)))?.Info;

@@ -12,7 +12,7 @@ internal static class TypeChanges
     /// <param name="position">The position of the column.</param>
     /// <param name="sqlType">The type.</param>
     /// <param name="changed">The next version of the table, with that type.</param>
-    public static GeoError? TryApply(TableInfo table, int position, string sqlType, out TableInfo changed)
+    public static GeoError? TryApply(TableDescriptor table, int position, string sqlType, out TableDescriptor changed)
     {
         changed = IndexSteps.Newer(table);
         var (column, from) = (table.Spec.Columns[position], RowLayout.Of(table).Types[position]);
@@ -51,7 +51,7 @@ internal static class TypeChanges
     }
 
     /// <summary>True if the rows must be tested before a change: a value may not fit, or a check may get another meaning.</summary>
-    public static bool NeedsValidation(TableInfo table, TableInfo changed, int position)
+    public static bool NeedsValidation(TableDescriptor table, TableDescriptor changed, int position)
     {
         var (from, to) = (RowLayout.Of(table).Types[position], RowLayout.Of(changed).Types[position]);
         return !to.Holds(from) || RevealsForms(from, to)
@@ -68,7 +68,7 @@ internal static class TypeChanges
         && (to.Sql.Element ?? to.Sql) is { Kind: TypeKind.Numeric, Scale: null };
 
     // Gives the expressions of a table the new type of a column, and computes its constant default again.
-    private static GeoError? TryFollow(TableSpec before, int position, ref TableInfo table)
+    private static GeoError? TryFollow(TableSpec before, int position, ref TableDescriptor table)
     {
         try
         {
@@ -88,7 +88,7 @@ internal static class TypeChanges
         }
     }
 
-    private static GeoError? CheckConversion(TableInfo table, ColumnSpec column, StoredType from, StoredType to) =>
+    private static GeoError? CheckConversion(TableDescriptor table, ColumnSpec column, StoredType from, StoredType to) =>
         !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment) ? DefinitionErrors.Of(
             SqlStates.DatatypeMismatch, "not-wider", $"the column {column.Name} cannot be cast automatically to the type {to.Sql}", Field)
         : (to.Sql, to.IsDeclared) != (from.Sql, from.IsDeclared)

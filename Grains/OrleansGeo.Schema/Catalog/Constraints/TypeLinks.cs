@@ -43,7 +43,7 @@ internal static class TypeLinks
                 writes = writes.SetItem(index, writes[index] with { Value = SystemRecords.Encode(next) });
             }
 
-            TableInfo? Find(long identity) => byIdentity[identity].FirstOrDefault() ?? objects.FindRecord(identity);
+            TableDescriptor? Find(long identity) => byIdentity[identity].FirstOrDefault() ?? objects.FindRecord(identity);
         }
 
         return (new(writes), null);
@@ -53,7 +53,7 @@ internal static class TypeLinks
     /// <param name="table">The table.</param>
     /// <param name="find">Returns the record with an identity, or null.</param>
     /// <param name="changes">See <see cref="TypeCopies.ChangesOf"/>.</param>
-    public static GeoError? Check(TableInfo table, Func<long, TableInfo?> find, out SqlType?[] changes)
+    public static GeoError? Check(TableDescriptor table, Func<long, TableDescriptor?> find, out SqlType?[] changes)
     {
         changes = new TypeCopies(find).ChangesOf(table);
         if (ObjectUses.TypesIn(table).Any(use => find(use.Record) is { Spec.Kind: not RecordKind.Type }))
@@ -78,7 +78,7 @@ internal static class TypeLinks
     }
 
     /// <summary>Returns the error for a column whose values may not fit its type any more. A statement can be planned again.</summary>
-    public static GeoError Changed(TableInfo table, ColumnSpec column) => DefinitionErrors.Of(
+    public static GeoError Changed(TableDescriptor table, ColumnSpec column) => DefinitionErrors.Of(
         SqlStates.SerializationFailure, "type-changed",
         $"the type of column {column.Name} of {RowlessObjects.Describe(table.Spec)} has lost or renamed a label, or got a constraint; "
         + "change the type back first", column.Name);

@@ -23,7 +23,7 @@ internal static class UseLinks
     /// <param name="writes">The writes. Their tables are in one database.</param>
     public static (CatalogPlan? Plan, GeoError? Error) Follow(SystemView view, ImmutableArray<KeyWrite> writes)
     {
-        var (changed, database) = (new SortedDictionary<long, TableInfo?>(), "");
+        var (changed, database) = (new SortedDictionary<long, TableDescriptor?>(), "");
         foreach (var write in writes)
         {
             if (ForeignKeyRecords.NameOf(write.Key) is not { } name || UnfinishedTables.IsName(name.Table))

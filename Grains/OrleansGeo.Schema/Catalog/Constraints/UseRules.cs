@@ -8,17 +8,17 @@ namespace OrleansGeo.Schema;
 /// </summary>
 /// <param name="before">The objects of a database before the change.</param>
 /// <param name="changed">The changed records by their identities, with null for a dropped one.</param>
-internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, TableInfo?> changed)
+internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, TableDescriptor?> changed)
 {
     /// <summary>Test builds only: a new use does not exclude a concurrent drop of the needed record.</summary>
     public const string BugIgnoresDrops = "objects.use-ignores-drops";
 
     /// <summary>The unchanged records that have got a user. They must stay as they are.</summary>
-    public IEnumerable<TableInfo> Needed => PlantedBug.Is(BugIgnoresDrops) ? []
-        : NewUses.Select(static one => one.Use.Record).Except(changed.Keys).Select(before.FindRecord).OfType<TableInfo>();
+    public IEnumerable<TableDescriptor> Needed => PlantedBug.Is(BugIgnoresDrops) ? []
+        : NewUses.Select(static one => one.Use.Record).Except(changed.Keys).Select(before.FindRecord).OfType<TableDescriptor>();
 
-    private IEnumerable<(TableInfo User, ObjectUse Use)> NewUses =>
-        from user in changed.Values.OfType<TableInfo>()
+    private IEnumerable<(TableDescriptor User, ObjectUse Use)> NewUses =>
+        from user in changed.Values.OfType<TableDescriptor>()
         let former = before.FindRecord(user.Identity)
         from use in ObjectUses.Of(user).Except(former is null ? [] : ObjectUses.Of(former))
         select (user, use);
@@ -40,12 +40,12 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             .FirstOrDefault(static error => error is not null);
     }
 
-    private static GeoError InUse(string state, string change, TableInfo needed, int part, string user) => DefinitionErrors.Of(
+    private static GeoError InUse(string state, string change, TableDescriptor needed, int part, string user) => DefinitionErrors.Of(
         state, "object-in-use",
         $"cannot {change} {ObjectUses.Describe(needed, part)} because {user} depends on it; drop that first, with SQL", "table");
 
     // A signature has the names of its types. Only SQL updates them (NameUpdates).
-    private static GeoError? CheckName(TableInfo user, ObjectUse use, TableInfo needed) =>
+    private static GeoError? CheckName(TableDescriptor user, ObjectUse use, TableDescriptor needed) =>
         use.User != UserKind.Routine || !user.Spec.Uses.Contains(use)
         || StoredRoutines.NamesInSignature(user.Spec, use.UserId).Contains(needed.Spec.Name) ? null
         : DefinitionErrors.Unsupported(
@@ -53,28 +53,28 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             $"the {ObjectUses.DescribeUser(user, use)} needs the {RowlessObjects.Describe(needed.Spec)} under its former name", "table");
 
     // The id of a dropped routine can be given to another overload.
-    private static bool LacksTriggerFunction(ObjectUse use, TableInfo needed) =>
+    private static bool LacksTriggerFunction(ObjectUse use, TableDescriptor needed) =>
         use.User == UserKind.Trigger && needed.Spec.Kind == RecordKind.Routines
         && StoredRoutines.In(needed.Spec).Any(one => one.Id == use.Part && one.Syntax.Result is not { IsTrigger: true });
 
-    private static bool LacksSerial(ObjectUse use, TableInfo needed) =>
+    private static bool LacksSerial(ObjectUse use, TableDescriptor needed) =>
         ObjectUses.IsOfSerial(use, needed) && needed.Spec.Columns[needed.ColumnIds.IndexOf(use.Part)].Sequence is null;
 
     // The declaration of a column may follow a change of a type that it uses.
-    private bool IsRetyped(TableInfo table, int column, ColumnSpec then, ColumnSpec now) =>
+    private bool IsRetyped(TableDescriptor table, int column, ColumnSpec then, ColumnSpec now) =>
         table.PendingType?.ColumnId == column || ((then.Type, then.SqlType) != (now.Type, now.SqlType)
             && !ObjectUses.Of(table).Any(use => (use.User, use.UserId) == (UserKind.Column, column) && changed.ContainsKey(use.Record)));
 
-    private TableInfo? After(long identity) => changed.TryGetValue(identity, out var record) ? record : before.FindRecord(identity);
+    private TableDescriptor? After(long identity) => changed.TryGetValue(identity, out var record) ? record : before.FindRecord(identity);
 
-    private GeoError? CheckConditions(TableInfo? table) => table is { Spec.Triggers.IsEmpty: false }
+    private GeoError? CheckConditions(TableDescriptor? table) => table is { Spec.Triggers.IsEmpty: false }
         && before.FindRecord(table.Identity) is { } former && TypeRecords.FindLostEnum(
             former.Spec.Columns, table.Spec.Columns.Where((_, i) => table.ColumnIds[i] != table.PendingType?.ColumnId),
             table.Spec.Triggers.Select(static trigger => trigger.Condition)) is { } change
             ? DefinitionErrors.Unsupported("object-in-use", $"{change} is not supported; drop that trigger first, with SQL", "table")
             : null;
 
-    private GeoError? CheckNew(TableInfo user, ObjectUse use)
+    private GeoError? CheckNew(TableDescriptor user, ObjectUse use)
     {
         if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part) || LacksTriggerFunction(use, needed)
             || LacksSerial(use, needed))
@@ -94,7 +94,7 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             SqlStates.FeatureNotSupported, "invalid", "a permanent object that needs a temporary one is not supported", "sql");
     }
 
-    private GeoError? CheckKept(TableInfo user, ObjectUse use)
+    private GeoError? CheckKept(TableDescriptor user, ObjectUse use)
     {
         if (before.FindRecord(use.Record) is not { } former || !ObjectUses.HasPart(former, use.Part))
         {

@@ -9,12 +9,12 @@ namespace OrleansGeo.Schema;
 /// <param name="Table">The next record of the table; null if it stays.</param>
 /// <param name="IsDone">True if no row has to be tested.</param>
 /// <param name="Result">A definition with the new check or type, which the version of the cluster must allow.</param>
-internal sealed record ValidationPlan(string Kind, string What, int ColumnId, TableInfo? Table, bool IsDone, TableSpec Result);
+internal sealed record ValidationPlan(string Kind, string What, int ColumnId, TableDescriptor? Table, bool IsDone, TableSpec Result);
 
 /// <summary>Writes a new constraint into the record of a table, with the id of the operation that is to test the rows. Pure.</summary>
 internal static class ValidationPlans
 {
-    public static (ValidationPlan?, GeoError?) OfForeignKey(TableInfo table, ForeignKeySpec key, string operation)
+    public static (ValidationPlan?, GeoError?) OfForeignKey(TableDescriptor table, ForeignKeySpec key, string operation)
     {
         var added = key.Valid ? key with { Valid = false, Validation = operation, IsTentative = true } : key;
         var next = ForeignKeyStates.With(IndexSteps.Newer(table), table.Spec.ForeignKeys.Add(added));
@@ -22,7 +22,7 @@ internal static class ValidationPlans
             : (new(ValidationKinds.AddForeignKey, $"add the foreign key {key.Name}", 0, next, IsDone: !key.Valid, next.Spec), null);
     }
 
-    public static (ValidationPlan?, GeoError?) OfValidation(TableInfo table, string name, string operation)
+    public static (ValidationPlan?, GeoError?) OfValidation(TableDescriptor table, string name, string operation)
     {
         var key = table.Spec.ForeignKeys.FirstOrDefault(one => one.Name == name);
         if ((key is null ? ForeignKeyRules.Missing(table, name) : Busy(key.Validation)) is { } refused)
@@ -35,7 +35,7 @@ internal static class ValidationPlans
         return (new(ValidationKinds.ValidateForeignKey, $"validate the foreign key {name}", 0, next, IsDone: key.Valid, table.Spec), null);
     }
 
-    public static (ValidationPlan?, GeoError?) OfNotNull(TableInfo table, string column, string operation)
+    public static (ValidationPlan?, GeoError?) OfNotNull(TableDescriptor table, string column, string operation)
     {
         if (ColumnRules.CheckExists(table, column) is { } missing)
         {
@@ -49,7 +49,7 @@ internal static class ValidationPlans
             isNeeded ? ColumnChanges.BeginNullCheck(table, position, operation) : null, IsDone: !isNeeded, table.Spec), null);
     }
 
-    public static (ValidationPlan?, GeoError?) OfCheck(TableInfo table, CheckSpec check, string operation)
+    public static (ValidationPlan?, GeoError?) OfCheck(TableDescriptor table, CheckSpec check, string operation)
     {
         var all = ConstraintRules.WithPending(table);
         if ((ConstraintRules.Check(all with { Checks = all.Checks.Add(check) }, out var normal) ?? Busy(table.PendingType?.Operation))
@@ -65,7 +65,7 @@ internal static class ValidationPlans
     }
 
     // A check must hold under both types, so a table has either a new type or new checks.
-    public static (ValidationPlan?, GeoError?) OfType(TableInfo table, string column, string sqlType, string operation)
+    public static (ValidationPlan?, GeoError?) OfType(TableDescriptor table, string column, string sqlType, string operation)
     {
         var (position, changed) = (table.IndexOf(column), table);
         if ((ColumnRules.CheckExists(table, column) ?? Busy(table.PendingType?.Operation ?? table.PendingChecks.FirstOrDefault()?.Operation)

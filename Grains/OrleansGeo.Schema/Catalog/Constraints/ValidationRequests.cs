@@ -13,7 +13,7 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
     private readonly GatheringChecks _rows = new(core);
 
-    private delegate (ValidationPlan? Plan, GeoError? Error) Planner(TableInfo table, string operation);
+    private delegate (ValidationPlan? Plan, GeoError? Error) Planner(TableDescriptor table, string operation);
 
     public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column) => BeginAsync(
         scope, name, $"forbid null {name.Database} {name.Table} {column}", (table, id) => ValidationPlans.OfNotNull(table, column, id));
@@ -118,7 +118,7 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
     }
 
     // The parents of keys that no operation tests must refuse their earlier versions too.
-    private async Task<GeoError?> RaiseAsync(RequestState scope, TableInfo table)
+    private async Task<GeoError?> RaiseAsync(RequestState scope, TableDescriptor table)
     {
         var error = await fences.RaiseAsync(scope, table);
         foreach (var spec in table.Spec.ForeignKeys.Where(static key => !key.Valid))

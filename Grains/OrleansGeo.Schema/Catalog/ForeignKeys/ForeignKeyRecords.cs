@@ -16,7 +16,7 @@ internal sealed class ForeignKeyRecords
     public const string BugParentUnfenced = "foreign-keys.parent-unfenced";
 
     private readonly SortedDictionary<long, TableRecord> _before = [];
-    private readonly SortedDictionary<long, TableInfo> _after = [];
+    private readonly SortedDictionary<long, TableDescriptor> _after = [];
     private readonly Dictionary<long, int> _positions = [];
     private readonly HashSet<long> _newParents = [];
     private readonly SystemView _view;
@@ -43,7 +43,7 @@ internal sealed class ForeignKeyRecords
             }
         }
 
-        TableInfo[] written = [.. _before.Values.Select(static table => table.Info), .. _after.Values];
+        TableDescriptor[] written = [.. _before.Values.Select(static table => table.Info), .. _after.Values];
         foreach (var neighbour in written.SelectMany(table => NeighboursOf(view, table)))
         {
             if (_before.TryAdd(neighbour.Info.Id, neighbour))
@@ -76,29 +76,30 @@ internal sealed class ForeignKeyRecords
     }
 
     /// <summary>Returns a key with the current names of its columns and of its parent.</summary>
-    public static ForeignKeySpec WithNames(ForeignKeySpec key, TableInfo child, TableInfo parent) => key with
+    public static ForeignKeySpec WithNames(ForeignKeySpec key, TableDescriptor child, TableDescriptor parent) => key with
     {
         Columns = NamesOf(child, key.Link!.ColumnIds),
         ReferencedTable = parent.Spec.Name,
         ReferencedColumns = NamesOf(parent, key.Link.ParentColumnIds),
     };
 
-    /// <summary>Returns the <see cref="TableInfo.Referrers"/> of each table that some tables refer to, by its id.</summary>
-    public static ILookup<long, Referrer> ReferrersIn(IEnumerable<TableInfo> tables) => tables
+    /// <summary>Returns the <see cref="TableDescriptor.Referrers"/> of each table that some tables refer to, by its id.</summary>
+    public static ILookup<long, Referrer> ReferrersIn(IEnumerable<TableDescriptor> tables) => tables
         .SelectMany(static table => table.Spec.ForeignKeys, static (table, key) => (table.Id, Link: key.Link!))
         .ToLookup(static one => one.Link.Parent, static one => new Referrer(one.Id, one.Link.ParentColumnIds));
 
     // A new key has only the name of its parent.
-    private static IEnumerable<TableRecord> NeighboursOf(SystemView view, TableInfo table) => table.Spec.ForeignKeys
+    private static IEnumerable<TableRecord> NeighboursOf(SystemView view, TableDescriptor table) => table.Spec.ForeignKeys
         .Select(key => key.Link is { } link ? view.TableOf(link.Parent)
             : view.Tables.GetValueOrDefault((table.Database, key.ReferencedTable)))
         .Concat(table.Referrers.Select(referrer => view.TableOf(referrer.Table))).OfType<TableRecord>()
         .Where(other => !view.Dropped.ContainsKey(other.Info.Id) && !UnfinishedTables.IsName(other.Info.Spec.Name));
 
-    private static ImmutableArray<string> NamesOf(TableInfo table, ImmutableArray<int> ids) =>
+    private static ImmutableArray<string> NamesOf(TableDescriptor table, ImmutableArray<int> ids) =>
         [.. RowReferences.PositionsOf(table, ids).Select(position => table.Spec.Columns[position].Name)];
 
-    private static bool TakesPart(TableInfo? table) => table is not (null or { Spec.ForeignKeys.IsEmpty: true, Referrers.IsEmpty: true });
+    private static bool TakesPart(TableDescriptor? table) =>
+        table is not (null or { Spec.ForeignKeys.IsEmpty: true, Referrers.IsEmpty: true });
 
     /// <summary>Returns the table whose record has a key; null for another key.</summary>
     public static TableRef? NameOf(Key key) =>
@@ -107,20 +108,20 @@ internal sealed class ForeignKeyRecords
             : null;
 
     /// <summary>Returns the table in a write of such a key; null if it removes the record.</summary>
-    public static TableInfo? TableOf(KeyWrite write) =>
+    public static TableDescriptor? TableOf(KeyWrite write) =>
         write.Value.IsEmpty ? null : SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info;
 
     private bool IsChanged(long table) => _positions.ContainsKey(table) || (_before.ContainsKey(table) && !_after.ContainsKey(table));
 
     // A table that is not written keeps the children that were not read. All children of a written one were read.
-    private ImmutableArray<Referrer> ReferrersOf(TableInfo table, ILookup<long, Referrer> read) =>
+    private ImmutableArray<Referrer> ReferrersOf(TableDescriptor table, ILookup<long, Referrer> read) =>
     [
         .. table.Referrers.Where(one => !IsChanged(table.Id) && !_before.ContainsKey(one.Table) && !_after.ContainsKey(one.Table))
             .Concat(read[table.Id]).OrderBy(static one => one.Table),
     ];
 
     // As a check does, a key goes with any of its columns.
-    private GeoError? FollowKeys(TableInfo child)
+    private GeoError? FollowKeys(TableDescriptor child)
     {
         var keys = new List<ForeignKeySpec>();
         foreach (var given in child.Spec.ForeignKeys.Where(key => key.Link?.ColumnIds.All(child.ColumnIds.Contains) is not false))
@@ -165,7 +166,7 @@ internal sealed class ForeignKeyRecords
     }
 
     // The lowest rank that puts the key after all others to its parent.
-    private int RankOfNewKey(TableInfo child, TableInfo parent)
+    private int RankOfNewKey(TableDescriptor child, TableDescriptor parent)
     {
         var ranks =
             from id in parent.Referrers.Select(static referrer => referrer.Table).Distinct()
@@ -176,7 +177,8 @@ internal sealed class ForeignKeyRecords
         return ranks.DefaultIfEmpty().Max();
     }
 
-    private (TableInfo Before, TableInfo After) ChangeOf(TableInfo table) => (_before.GetValueOrDefault(table.Id)?.Info ?? table, table);
+    private (TableDescriptor Before, TableDescriptor After) ChangeOf(TableDescriptor table) =>
+        (_before.GetValueOrDefault(table.Id)?.Info ?? table, table);
 
     // Only the parent of a new key must refuse its earlier versions. After other changes, these cause at most reads that are not needed.
     private ImmutableArray<KeyWrite> Complete(ImmutableArray<KeyWrite> writes)

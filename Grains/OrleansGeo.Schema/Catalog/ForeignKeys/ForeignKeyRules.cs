@@ -19,7 +19,7 @@ internal static class ForeignKeyRules
     /// <param name="key">The key, which gets its link.</param>
     /// <param name="child">Its table.</param>
     /// <param name="parent">The table that it names; null if there is none.</param>
-    public static GeoError? TryLink(ref ForeignKeySpec key, TableInfo child, TableInfo? parent)
+    public static GeoError? TryLink(ref ForeignKeySpec key, TableDescriptor child, TableDescriptor? parent)
     {
         if (parent is null)
         {
@@ -39,14 +39,14 @@ internal static class ForeignKeyRules
     }
 
     /// <summary>True if a key that has its link fits two tables.</summary>
-    public static bool Fits(ForeignKeySpec key, TableInfo child, TableInfo parent) => FindObstacle(key, child, parent) is null;
+    public static bool Fits(ForeignKeySpec key, TableDescriptor child, TableDescriptor parent) => FindObstacle(key, child, parent) is null;
 
     /// <summary>Returns null if an existing key allows a change of its tables.</summary>
     /// <param name="key">The key.</param>
     /// <param name="child">Its table before and after the change.</param>
     /// <param name="parent">The same for the referenced table; null if it is dropped.</param>
     public static GeoError? CheckChange(
-        ForeignKeySpec key, (TableInfo Before, TableInfo After) child, (TableInfo Before, TableInfo After)? parent)
+        ForeignKeySpec key, (TableDescriptor Before, TableDescriptor After) child, (TableDescriptor Before, TableDescriptor After)? parent)
     {
         var obstacle = parent is not var (before, after) ? (SqlStates.DependentObjects, $"it refers to {key.ReferencedTable}")
             : FindObstacle(key, child.After, after)
@@ -64,25 +64,25 @@ internal static class ForeignKeyRules
     }
 
     /// <summary>True if a change of the parent's type takes their parents from the children with trailing spaces.</summary>
-    public static bool EndsPadding(ForeignKeySpec key, TableInfo child, (TableInfo Before, TableInfo After) parent) =>
+    public static bool EndsPadding(ForeignKeySpec key, TableDescriptor child, (TableDescriptor Before, TableDescriptor After) parent) =>
         key.Link!.ColumnIds.Zip(key.Link.ParentColumnIds).Any(pair =>
             IgnoresPadding(child, pair.First, parent.Before, pair.Second) && !IgnoresPadding(child, pair.First, parent.After, pair.Second));
 
     /// <summary>Returns the id of the region column if it is among some columns; else null.</summary>
-    public static int? RegionIn(TableInfo table, ImmutableArray<int> ids) =>
+    public static int? RegionIn(TableDescriptor table, ImmutableArray<int> ids) =>
         table.Spec.Locality is TableLocality.RegionalByRow byRow && table.ColumnIds[table.IndexOf(byRow.Column)] is var id
             && ids.Contains(id)
             ? id
             : null;
 
-    public static GeoError Missing(TableInfo table, string name) => new GeoError(
+    public static GeoError Missing(TableDescriptor table, string name) => new GeoError(
         GeoErrorKind.NotFound, "foreign-key-not-found", $"{table.Spec.Name} has no foreign key {DatumText.Quote(name)}", "name")
         .WithState(SqlStates.UndefinedObject);
 
-    private static ImmutableArray<int> IdsOf(TableInfo table, ImmutableArray<string> columns) =>
+    private static ImmutableArray<int> IdsOf(TableDescriptor table, ImmutableArray<string> columns) =>
         [.. columns.Select(column => table.ColumnIds[table.IndexOf(column)])];
 
-    private static (string State, string Why)? FindInColumns(TableInfo table, ImmutableArray<string> columns) =>
+    private static (string State, string Why)? FindInColumns(TableDescriptor table, ImmutableArray<string> columns) =>
         columns.Length is 0 or > GeoLimits.KeyColumnsMax
             ? (SqlStates.InvalidForeignKey, $"it must have 1 to {GeoLimits.KeyColumnsMax} columns")
         : columns.Select(column => ColumnRules.CheckExists(table, column)).FirstOrDefault(static error => error is not null) is { } missing
@@ -90,7 +90,7 @@ internal static class ForeignKeyRules
         : columns.Distinct().Count() < columns.Length ? (SqlStates.InvalidForeignKey, "it lists a column twice")
         : null;
 
-    private static (string State, string Why)? FindObstacle(ForeignKeySpec key, TableInfo child, TableInfo parent)
+    private static (string State, string Why)? FindObstacle(ForeignKeySpec key, TableDescriptor child, TableDescriptor parent)
     {
         var (ids, _, parentIds) = key.Link!;
         if (!Enum.IsDefined(key.OnDelete) || !Enum.IsDefined(key.OnUpdate))
@@ -130,25 +130,25 @@ internal static class ForeignKeyRules
     }
 
     // A real is stored by its printed digits, so 0.1 would find a parent that no join finds. Keys that exist already stay.
-    private static (string State, string Why)? FindMixedFloats(ForeignKeySpec key, TableInfo child, TableInfo parent) =>
+    private static (string State, string Why)? FindMixedFloats(ForeignKeySpec key, TableDescriptor child, TableDescriptor parent) =>
         key.Link!.ColumnIds.Zip(key.Link.ParentColumnIds).Any(pair => IsReal(child, pair.First) != IsReal(parent, pair.Second))
             ? (SqlStates.FeatureNotSupported, "a real and a double precision cannot refer to each other")
             : null;
 
-    private static bool IsReal(TableInfo table, int id) =>
+    private static bool IsReal(TableDescriptor table, int id) =>
         table.ColumnIds.Contains(id) && RowLayout.TypeOf(FormsOf(table, id)[^1]).Sql == SqlType.Real;
 
     // A column as it is, and as it will be if the running change of its type succeeds.
-    private static ColumnSpec[] FormsOf(TableInfo table, int id) =>
+    private static ColumnSpec[] FormsOf(TableDescriptor table, int id) =>
         table.Spec.Columns[table.ColumnIds.IndexOf(id)] is var column && table.PendingType is { } next && next.ColumnId == id
             ? [column, column with { SqlType = next.SqlType }]
             : [column];
 
-    private static bool IgnoresPadding(TableInfo child, int id, TableInfo parent, int parentId) => ReferencedKey.IgnoresPadding(
+    private static bool IgnoresPadding(TableDescriptor child, int id, TableDescriptor parent, int parentId) => ReferencedKey.IgnoresPadding(
         RowLayout.TypeOf(FormsOf(child, id)[^1]), RowLayout.TypeOf(FormsOf(parent, parentId)[^1]));
 
     // A parent that expires is gone without a write. An expired child comes back if the expiry is removed.
-    private static string? FindUnseenChange(TableInfo table, ImmutableArray<int> ids) =>
+    private static string? FindUnseenChange(TableDescriptor table, ImmutableArray<int> ids) =>
         table.Spec.Expiry is not null ? $"the rows of {table.Spec.Name} cannot both expire and take part in a foreign key"
         : RegionIn(table, ids) is null ? null
         : table.Spec.Locality is not TableLocality.RegionalByRow { Rehome: RehomePolicy.Never } || table.Becomes is not null

@@ -12,14 +12,15 @@ internal static class ForeignKeyValidations
     private const string What = "validate the foreign keys";
 
     /// <summary>Returns a new table with keys as a client has given them, and the write that begins their test if one is needed.</summary>
-    public static (TableInfo Table, KeyWrite[] Writes) OfNew(GatewayServices core, RequestState scope, TableInfo table) => Begin(
+    public static (TableDescriptor Table, KeyWrite[] Writes) OfNew(
+        GatewayServices core, RequestState scope, TableDescriptor table) => Begin(
         core,
         ForeignKeyStates.With(table, table.Spec.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true })),
         key => key.ReferencedTable != table.Spec.Name,
         core.Host.Clock.AddMillis((long)SchemaFences.PatienceOf(scope).TotalMilliseconds));
 
     /// <summary>Does the same for a dropped table. It loses the keys whose parents were dropped, or no longer fit.</summary>
-    public static (TableInfo Table, KeyWrite[] Writes) OfUndropped(GatewayServices core, TableInfo table)
+    public static (TableDescriptor Table, KeyWrite[] Writes) OfUndropped(GatewayServices core, TableDescriptor table)
     {
         var view = core.View;
         table = table.Spec.ForeignKeys.Select(static key => key.Link!.Parent)
@@ -30,18 +31,18 @@ internal static class ForeignKeyValidations
     }
 
     /// <summary>Does the same for a table that gets its keys to a dropped table back.</summary>
-    public static (TableInfo Table, KeyWrite[] Writes) OfRestored(GatewayServices core, TableInfo table, long parent) =>
+    public static (TableDescriptor Table, KeyWrite[] Writes) OfRestored(GatewayServices core, TableDescriptor table, long parent) =>
         Begin(core, table, key => key.Link!.Parent == parent && WasValid(key));
 
     /// <summary>Does the same for a table that comes back with its database. Only the tests that the drop has ended begin again.</summary>
-    public static (TableInfo Table, KeyWrite[] Writes) OfUndroppedDatabase(GatewayServices core, TableInfo table) => Begin(
+    public static (TableDescriptor Table, KeyWrite[] Writes) OfUndroppedDatabase(GatewayServices core, TableDescriptor table) => Begin(
         core, ForeignKeyStates.With(table, table.Spec.ForeignKeys.Where(static key => !key.IsTentative)),
         static key => key.Validation is not null);
 
     private static bool WasValid(ForeignKeySpec key) => key.Valid || key.Validation is not null;
 
-    private static (TableInfo Table, KeyWrite[] Writes) Begin(
-        GatewayServices core, TableInfo table, Func<ForeignKeySpec, bool> isTested, HlcTimestamp waitsUntil = default)
+    private static (TableDescriptor Table, KeyWrite[] Writes) Begin(
+        GatewayServices core, TableDescriptor table, Func<ForeignKeySpec, bool> isTested, HlcTimestamp waitsUntil = default)
     {
         if (!table.Spec.ForeignKeys.Any(isTested))
         {
@@ -58,7 +59,7 @@ internal static class ForeignKeyValidations
     }
 
     /// <summary>Returns a new table when its keys were tested, or as it is if that takes long.</summary>
-    public static async Task<TableInfo> AwaitAsync(GatewayServices core, RequestState scope, TableInfo table)
+    public static async Task<TableDescriptor> AwaitAsync(GatewayServices core, RequestState scope, TableDescriptor table)
     {
         if (table.Spec.ForeignKeys.FirstOrDefault(static key => key.Validation is not null)?.Validation is not { } id)
         {

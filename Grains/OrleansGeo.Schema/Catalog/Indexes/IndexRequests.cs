@@ -82,7 +82,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
     }
 
     /// <summary>Replaces the record of a table that was read with a newer one.</summary>
-    internal static KeyWrite Write(TableRecord before, TableInfo after) => new(
+    internal static KeyWrite Write(TableRecord before, TableDescriptor after) => new(
         WriteKind.Put, SystemKeys.Table(after.Database, after.Spec.Name), SystemRecords.Encode(after),
         Precondition.VersionIs(before.Version));
 }

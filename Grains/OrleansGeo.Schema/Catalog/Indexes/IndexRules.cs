@@ -40,7 +40,7 @@ internal static class IndexRules
     /// <param name="table">The table.</param>
     /// <param name="work">The work.</param>
     /// <param name="position">The position of the index with that name; -1 when there is none.</param>
-    public static GeoError? Check(TableInfo table, IndexWork work, int position)
+    public static GeoError? Check(TableDescriptor table, IndexWork work, int position)
     {
         if (work is IndexWork.Add { Index: var added })
         {

@@ -7,15 +7,16 @@ namespace OrleansGeo.Schema;
 internal static class IndexSpans
 {
     /// <summary>The spans of the rows, starting at a key.</summary>
-    public static IEnumerable<KeySpan> Rows(TableInfo table, Key? from) => From(table, from, TableKeys.PrimaryIndex);
+    public static IEnumerable<KeySpan> Rows(TableDescriptor table, Key? from) => From(table, from, TableKeys.PrimaryIndex);
 
     /// <summary>The spans of the entries of an index, starting at a key.</summary>
-    public static IEnumerable<KeySpan> Entries(TableInfo table, long index, Key? from) => From(table, from, index);
+    public static IEnumerable<KeySpan> Entries(TableDescriptor table, long index, Key? from) => From(table, from, index);
 
     /// <summary>The spans of both, starting at a key.</summary>
-    public static IEnumerable<KeySpan> All(TableInfo table, long index, Key? from) => From(table, from, TableKeys.PrimaryIndex, index);
+    public static IEnumerable<KeySpan> All(TableDescriptor table, long index, Key? from) =>
+        From(table, from, TableKeys.PrimaryIndex, index);
 
-    private static IEnumerable<KeySpan> From(TableInfo table, Key? from, params long[] indexes)
+    private static IEnumerable<KeySpan> From(TableDescriptor table, Key? from, params long[] indexes)
     {
         foreach (var partition in table.Partitions.OrderBy(static partition => partition.Id))
         {

@@ -42,20 +42,20 @@ internal static class IndexSteps
     };
 
     /// <summary>Returns a table with an additional index. Writes remove its entries, but do not create any yet.</summary>
-    public static TableInfo Added(TableInfo table, IndexSpec index, long id) => Newer(table with
+    public static TableDescriptor Added(TableDescriptor table, IndexSpec index, long id) => Newer(table with
     {
         Spec = table.Spec with { Indexes = table.Spec.Indexes.Add(index) },
         IndexStates = table.IndexStates.Add(new(id, IndexPhase.Leaving)),
     });
 
     /// <summary>Returns a table with an index in another phase.</summary>
-    public static TableInfo Set(TableInfo table, IndexState state) => Newer(table with
+    public static TableDescriptor Set(TableDescriptor table, IndexState state) => Newer(table with
     {
         IndexStates = [.. table.IndexStates.Select(one => one.Id == state.Id ? state : one)],
     });
 
     /// <summary>Returns a table without an index.</summary>
-    public static TableInfo Removed(TableInfo table, long id)
+    public static TableDescriptor Removed(TableDescriptor table, long id)
     {
         var position = PositionOf(table, id);
         return Newer(table with
@@ -66,10 +66,10 @@ internal static class IndexSteps
     }
 
     /// <summary>Returns the position of an index in its table; -1 when the index is gone.</summary>
-    public static int PositionOf(TableInfo table, long id) =>
+    public static int PositionOf(TableDescriptor table, long id) =>
         table.IndexStates.FirstOrDefault(state => state.Id == id) is { } state ? table.IndexStates.IndexOf(state) : -1;
 
     /// <summary>Returns the next version of a table. Its ranges must reject all older versions before there can be another one.</summary>
-    public static TableInfo Newer(TableInfo table) =>
+    public static TableDescriptor Newer(TableDescriptor table) =>
         table with { SchemaVersion = table.SchemaVersion + 1, MinSchemaVersion = table.SchemaVersion + 1 };
 }

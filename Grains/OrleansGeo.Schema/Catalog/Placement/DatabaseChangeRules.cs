@@ -17,7 +17,7 @@ internal static class DatabaseChangeRules
     /// <param name="change">The change.</param>
     /// <param name="regions">The regions of the cluster.</param>
     public static GeoError? Check(
-        DatabaseSpec before, IReadOnlyCollection<TableInfo> tables, DatabaseChange change, ClusterRegions regions)
+        DatabaseSpec before, IReadOnlyCollection<TableDescriptor> tables, DatabaseChange change, ClusterRegions regions)
     {
         var refused = change switch
         {
@@ -81,7 +81,7 @@ internal static class DatabaseChangeRules
     }
 
     private static GeoError? CheckDrop(
-        DatabaseSpec before, IReadOnlyCollection<TableInfo> tables, DatabaseChange.DropRegion drop, ClusterRegions regions)
+        DatabaseSpec before, IReadOnlyCollection<TableDescriptor> tables, DatabaseChange.DropRegion drop, ClusterRegions regions)
     {
         var region = drop.Region;
         if (!before.Regions.Contains(region))
@@ -115,7 +115,7 @@ internal static class DatabaseChangeRules
 
     // A forced drop also moves the home of tables to the primary region, and removes the region from failover orders. It never changes a
     // rule that computes the region of rows.
-    private static GeoError? CheckTables(IReadOnlyCollection<TableInfo> tables, DatabaseChange.DropRegion drop)
+    private static GeoError? CheckTables(IReadOnlyCollection<TableDescriptor> tables, DatabaseChange.DropRegion drop)
     {
         var region = drop.Region;
         return ErrorIfAny("region-in-rule", "the rule that computes the region of their rows uses it", "change the rule first",
@@ -126,7 +126,7 @@ internal static class DatabaseChangeRules
                 ?? ErrorIfAny("region-in-failover", "it is in their failover order", "change the order first",
                     table => table.Spec.Failover.Contains(region)));
 
-        GeoError? ErrorIfAny(string code, string why, string instead, Func<TableInfo, bool> isAffected)
+        GeoError? ErrorIfAny(string code, string why, string instead, Func<TableDescriptor, bool> isAffected)
         {
             var names = tables.Where(isAffected).Select(table => table.Spec.Name).Order(StringComparer.Ordinal).ToArray();
             var some = string.Join(", ", names.Take(10)) + (names.Length > 10 ? ", …" : string.Empty);

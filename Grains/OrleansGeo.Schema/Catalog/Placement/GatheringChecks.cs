@@ -13,7 +13,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     /// <param name="before">The table before the change.</param>
     /// <param name="leaving">The table with its future locality.</param>
     /// <param name="database">Its database.</param>
-    public async Task<GeoError?> CheckAsync(RequestState scope, TableInfo before, TableInfo leaving, DatabaseSpec database)
+    public async Task<GeoError?> CheckAsync(RequestState scope, TableDescriptor before, TableDescriptor leaving, DatabaseSpec database)
     {
         var error = CheckRecords(leaving, database);
         scope.AddTable(before);
@@ -35,7 +35,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     }
 
     /// <summary>Returns null unless the change is impossible whatever rows the table has. Pure.</summary>
-    public static GeoError? CheckRecords(TableInfo leaving, DatabaseSpec database)
+    public static GeoError? CheckRecords(TableDescriptor leaving, DatabaseSpec database)
     {
         // The ranges of the main partition follow the table, with the old versions in them.
         var main = leaving.Partitions.First(partition => partition.Id == leaving.Id);
@@ -49,7 +49,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     }
 
     /// <summary>Returns the error for the case that a partition has rows; null if they may move. Pure.</summary>
-    public static GeoError? CheckRowsOf(TableInfo leaving, TablePartition partition, DatabaseSpec database) =>
+    public static GeoError? CheckRowsOf(TableDescriptor leaving, TablePartition partition, DatabaseSpec database) =>
         PartitionMerge.SuperRegionLeft(leaving, partition, database) is not { } group ? null : PlacementRules.Refusal(
             "rows-leave-super-region",
             $"rows of {leaving.Spec.Name} are in {partition.Region}, and must not leave the super region {group.Name}: choose a home in "
@@ -87,7 +87,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     }
 
     // Compares the first page of each partition. Entries of expired rows violate nothing, and only their rows show that they are expired.
-    private async Task<GeoError?> CheckUniqueAsync(RequestState scope, TableInfo table, RowIndex index)
+    private async Task<GeoError?> CheckUniqueAsync(RequestState scope, TableDescriptor table, RowIndex index)
     {
         var layout = RowLayout.Of(table);
         var region = layout.Regions!.Position;
@@ -121,7 +121,7 @@ internal sealed class GatheringChecks(GatewayServices core)
     }
 
     /// <summary>Says that a unique index prevents the change.</summary>
-    public static string DescribeDuplicate(TableInfo table, string index) =>
+    public static string DescribeDuplicate(TableDescriptor table, string index) =>
         $"the rows of {table.Spec.Name} cannot be moved to one region, because the unique index {index} contains the region, and rows of "
         + "different regions have the same values in its other columns: drop the index, or change these rows";
 }

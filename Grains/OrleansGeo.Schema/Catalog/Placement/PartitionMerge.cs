@@ -41,7 +41,7 @@ internal static class PartitionMerge
     /// <param name="after">The table after the change.</param>
     /// <param name="database">Its database.</param>
     /// <param name="nextId">The next id for new partitions.</param>
-    public static TableInfo Begin(TableInfo before, TableInfo after, DatabaseSpec database, ref long nextId)
+    public static TableDescriptor Begin(TableDescriptor before, TableDescriptor after, DatabaseSpec database, ref long nextId)
     {
         var column = ((TableLocality.RegionalByRow)before.Spec.Locality).Column;
         var leaving = TableLocalityChanges.Follow(
@@ -57,7 +57,7 @@ internal static class PartitionMerge
     }
 
     /// <summary>Returns the partition to which the rows of a table must move next.</summary>
-    internal static TablePartition TargetOf(TableInfo table, DatabaseSpec database)
+    internal static TablePartition TargetOf(TableDescriptor table, DatabaseSpec database)
     {
         var main = table.Partitions.First(partition => partition.Id == table.Id);
         var home = NewHomeOf(table, database);
@@ -71,13 +71,13 @@ internal static class PartitionMerge
         database.Regions.Contains(partition.Region) ? partition.Region : database.PrimaryRegion;
 
     /// <summary>Returns the super region of a partition if the future locality of its table is not within it; otherwise null.</summary>
-    internal static SuperRegion? SuperRegionLeft(TableInfo table, TablePartition partition, DatabaseSpec database) =>
+    internal static SuperRegion? SuperRegionLeft(TableDescriptor table, TablePartition partition, DatabaseSpec database) =>
         partition.Region.Length > 0 && Domicile.GroupOf(database, PlaceOf(partition, database)) is { } group
         && !(table.Becomes is TableLocality.Global ? database.Regions : [NewHomeOf(table, database)]).All(group.Regions.Contains)
         && !PlantedBug.Is(BugGathersOutside) ? group : null;
 
     /// <summary>Returns the record by which rows move to a partition.</summary>
-    internal static TableInfo GatherIn(TableInfo table, TablePartition target) => table with
+    internal static TableDescriptor GatherIn(TableDescriptor table, TablePartition target) => table with
     {
         GatherRegion = target.Id == table.Id ? null : target.Region,
         Partitions = [.. table.Partitions.Select(one => one.Region == target.Region ? one with { TakesRows = one.Id == target.Id } : one)],
@@ -91,7 +91,7 @@ internal static class PartitionMerge
     /// <param name="table">The table.</param>
     /// <param name="database">Its database.</param>
     /// <param name="emptyAt">A timestamp from which the other partitions are empty; null if the record cannot hold it yet.</param>
-    public static TableInfo Next(TableInfo table, DatabaseSpec database, HlcTimestamp? emptyAt)
+    public static TableDescriptor Next(TableDescriptor table, DatabaseSpec database, HlcTimestamp? emptyAt)
     {
         var (full, next) = (table.GatherPartition(), IndexSteps.Newer(table));
         if (table.Partitions.Any(partition => partition.TakesRows && partition != full))
@@ -106,11 +106,11 @@ internal static class PartitionMerge
         };
     }
 
-    private static string NewHomeOf(TableInfo table, DatabaseSpec database) =>
+    private static string NewHomeOf(TableDescriptor table, DatabaseSpec database) =>
         (table.Becomes as TableLocality.Regional)?.Region ?? database.PrimaryRegion;
 
     // The region column becomes an ordinary column. For the existing rows, it contains the region to which they were moved.
-    private static TableInfo End(TableInfo table, DatabaseSpec database)
+    private static TableDescriptor End(TableDescriptor table, DatabaseSpec database)
     {
         long none = 0;
         var column = ((TableLocality.RegionalByRow)table.Spec.Locality).Column;

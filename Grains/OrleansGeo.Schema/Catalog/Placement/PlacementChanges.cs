@@ -57,7 +57,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     /// <param name="operations">The open operations that change its locality; none if it was dropped and brought back since.</param>
     /// <param name="failure">Why the change cannot be completed.</param>
     public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanFailureAsync(
-        RequestState scope, TableInfo table, ImmutableArray<OperationRecord> operations, string failure)
+        RequestState scope, TableDescriptor table, ImmutableArray<OperationRecord> operations, string failure)
     {
         var (name, move) = (new TableRef(table.Database, table.Spec.Name), new TableMove(table.Becomes));
         var job = new JobState(TableLocalityChanges.Kind, TableLocalityChanges.Describe(move), []) { Failure = failure };
@@ -83,7 +83,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     /// <param name="counter">The counter of ids.</param>
     /// <param name="others">Further writes, such as the one that removes the record of the dropped table.</param>
     public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanReturnAsync(
-        RequestState scope, TableInfo table, FoundValue owner, FoundValue counter, IEnumerable<KeyWrite> others)
+        RequestState scope, TableDescriptor table, FoundValue owner, FoundValue counter, IEnumerable<KeyWrite> others)
     {
         var record = DatabaseSchemas.With(
             SystemRecords.DecodeDatabase(owner.Value, owner.Version), [QualifiedNames.SchemaOf(table.Spec.Name)]);
@@ -216,7 +216,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
 
     // Adds the record of the table, and a range for each new partition. Enough live nodes are needed to raise a goal. To move a table away
     // from nodes that are down, it is enough that other suitable nodes exist.
-    private async Task<GeoError?> AddAsync(RequestState scope, Plan plan, TableRecord before, TableInfo after, DatabaseSpec database)
+    private async Task<GeoError?> AddAsync(RequestState scope, Plan plan, TableRecord before, TableDescriptor after, DatabaseSpec database)
     {
         after = after with { SchemaVersion = before.Info.SchemaVersion + 1 };
         after = after.Spec.Locality is TableLocality.RegionalByRow ? after with { MinSchemaVersion = after.SchemaVersion } : after;
@@ -278,10 +278,10 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         return null;
     }
 
-    private GeoError? Missing(DatabaseSpec database, TableInfo table, string home)
+    private GeoError? Missing(DatabaseSpec database, TableDescriptor table, string home)
     {
         var nodes = PlacementNodes.Of(core.View, static _ => NodeStatus.Live);
-        var result = ReplicaPlacement.Place(new(nodes, RegionRtts.Unknown, RangeNeeds.Of(database, table, home)));
+        var result = ReplicaPlacement.Place(new(nodes, RegionRtts.Unknown, TableNeeds.Of(database, table, home)));
         return result is not PlacementResult.Refused refused ? null : PlacementRules.Refusal(
             refused.Code,
             $"the table {table.Spec.Name} cannot survive a {table.EffectiveGoal.ToString().ToLowerInvariant()} with its home in {home}: "

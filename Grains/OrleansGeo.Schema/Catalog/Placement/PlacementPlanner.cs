@@ -21,8 +21,8 @@ internal sealed class PlacementPlanner(GatewayServices core)
 
     /// <summary>Returns where the partition of a table that has its home in a region would be placed.</summary>
     public Task<(PlacementResult.Placed? Placed, GeoError? Error)> PlaceAsync(
-        RequestState scope, DatabaseSpec database, TableInfo table, string home, string field) =>
-        PlaceAsync(scope, RangeNeeds.Of(database, table, home), field);
+        RequestState scope, DatabaseSpec database, TableDescriptor table, string home, string field) =>
+        PlaceAsync(scope, TableNeeds.Of(database, table, home), field);
 
     /// <summary>
     /// Returns where ranges with such needs would be placed. A goal may fail only because nodes have just stopped answering. Then this

@@ -60,7 +60,7 @@ internal static class PlacementRules
             : null;
 
     /// <summary>Returns null when a database has enough regions for its survival goal and those of its tables.</summary>
-    public static GeoError? CheckGoals(DatabaseSpec spec, IEnumerable<TableInfo> tables)
+    public static GeoError? CheckGoals(DatabaseSpec spec, IEnumerable<TableDescriptor> tables)
     {
         var homes = spec.SuperRegions.Select(static group => group.Regions[0]).Prepend(spec.PrimaryRegion);
         var ofDatabase = homes.Select(home => CheckGoal(spec, home, spec.Survive, null));
@@ -102,7 +102,7 @@ internal static class PlacementRules
     public static GeoError Refusal(string code, string detail, string field) =>
         new(GeoErrorKind.Unprocessable, code, detail, field);
 
-    private static GeoError? CheckGoal(DatabaseSpec spec, string home, SurvivalGoal goal, TableInfo? table)
+    private static GeoError? CheckGoal(DatabaseSpec spec, string home, SurvivalGoal goal, TableDescriptor? table)
     {
         if (goal != SurvivalGoal.Region)
         {

@@ -24,17 +24,18 @@ internal static class TableLocalityChanges
         move.Failover is null ? null : before.Failover);
 
     /// <summary>True when the change would leave the table as it is.</summary>
-    public static bool IsApplied(TableInfo table, TableMove move)
+    public static bool IsApplied(TableDescriptor table, TableMove move)
     {
         var wanted = table with { Spec = table.Spec with { Locality = table.Becomes ?? table.Spec.Locality } };
         return AreSame(wanted, wanted with { Spec = Apply(wanted.Spec, move) });
     }
 
     /// <summary>True when two records are equal.</summary>
-    public static bool AreSame(TableInfo a, TableInfo b) => SystemRecords.Encode(a).AsSpan().SequenceEqual(SystemRecords.Encode(b));
+    public static bool AreSame(TableDescriptor a, TableDescriptor b) =>
+        SystemRecords.Encode(a).AsSpan().SequenceEqual(SystemRecords.Encode(b));
 
     /// <summary>Returns an error when a change is impossible. Otherwise <paramref name="after"/> is the table after it.</summary>
-    public static GeoError? Check(TableInfo table, TableMove move, DatabaseSpec database, ref long nextId, out TableInfo after)
+    public static GeoError? Check(TableDescriptor table, TableMove move, DatabaseSpec database, ref long nextId, out TableDescriptor after)
     {
         after = table;
         if (move == new TableMove())
@@ -74,7 +75,7 @@ internal static class TableLocalityChanges
     }
 
     /// <summary>Hides the region column that a change has added, so that statements of SQL keep their meaning.</summary>
-    public static TableInfo HideAddedColumn(TableInfo before, TableInfo after)
+    public static TableDescriptor HideAddedColumn(TableDescriptor before, TableDescriptor after)
     {
         var columns = after.Spec.Columns.Select((column, i) => i < before.Spec.Columns.Length ? column : column with { Hidden = true });
         return after with { Spec = after.Spec with { Columns = [.. columns] } };
@@ -83,7 +84,7 @@ internal static class TableLocalityChanges
     /// <summary>
     /// Returns the tables of a database after a change of the database. Partitions that are new in them have no real ids yet.
     /// </summary>
-    public static ImmutableArray<TableInfo> Follow(IEnumerable<TableInfo> tables, DatabaseSpec after, DatabaseChange change)
+    public static ImmutableArray<TableDescriptor> Follow(IEnumerable<TableDescriptor> tables, DatabaseSpec after, DatabaseChange change)
     {
         long none = 0;
         return [.. tables.Select(table => Follow(Forced(table, change), after, ref none))];
@@ -94,7 +95,7 @@ internal static class TableLocalityChanges
     /// partition in each region that has none. Partitions are never removed: an empty one costs nothing, and rows that a node still writes
     /// there by an older record are found.
     /// </summary>
-    public static TableInfo Follow(TableInfo table, DatabaseSpec database, ref long nextId)
+    public static TableDescriptor Follow(TableDescriptor table, DatabaseSpec database, ref long nextId)
     {
         var home = table.Spec.Locality is TableLocality.Regional { Region: { } named } ? named : database.PrimaryRegion;
         return table with
@@ -114,7 +115,7 @@ internal static class TableLocalityChanges
     /// Returns the table after every node looks for rows in all its partitions: then the partitions in the regions of the database accept
     /// rows. Null when they already do.
     /// </summary>
-    public static TableInfo? Opened(TableInfo table, DatabaseSpec database)
+    public static TableDescriptor? Opened(TableDescriptor table, DatabaseSpec database)
     {
         if (table.Becomes is not null || table.Spec.Locality is not TableLocality.RegionalByRow)
         {
@@ -131,7 +132,7 @@ internal static class TableLocalityChanges
     }
 
     // Keeps the partition that the table had while it had a single home region.
-    private static ImmutableArray<TablePartition> ByRow(TableInfo table, DatabaseSpec database, ref long nextId)
+    private static ImmutableArray<TablePartition> ByRow(TableDescriptor table, DatabaseSpec database, ref long nextId)
     {
         var partitions = table.Partitions.ToBuilder();
         for (var i = 0; i < partitions.Count; i++)
@@ -157,7 +158,7 @@ internal static class TableLocalityChanges
     /// <summary>
     /// Moves the home of a table to the primary region if its region is dropped by force, also if it was only about to move there.
     /// </summary>
-    public static TableInfo Forced(TableInfo table, DatabaseChange change)
+    public static TableDescriptor Forced(TableDescriptor table, DatabaseChange change)
     {
         return change is not DatabaseChange.DropRegion { Force: true } drop ? table : table with
         {

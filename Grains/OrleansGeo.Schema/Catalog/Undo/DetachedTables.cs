@@ -15,7 +15,7 @@ internal static class DetachedTables
     /// <param name="table">The table.</param>
     /// <param name="along">The identities of the records that are restored with it.</param>
     /// <param name="showsCopies">True for a view all of whose tables get other names too.</param>
-    public static TableInfo Detach(TableInfo table, IReadOnlyCollection<long> along, bool showsCopies = false)
+    public static TableDescriptor Detach(TableDescriptor table, IReadOnlyCollection<long> along, bool showsCopies = false)
     {
         // A view has no rows of its own. Without its INSTEAD OF triggers, it would write the tables in use that they protect.
         if (table.Spec.Kind == RecordKind.View && !showsCopies)

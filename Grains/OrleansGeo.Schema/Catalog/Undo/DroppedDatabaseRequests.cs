@@ -26,7 +26,7 @@ internal sealed class DroppedDatabaseRequests(GatewayServices core, CatalogChang
         }
 
         var database = changes.Info(SystemRecords.DecodeDatabase(end.Record, end.Version));
-        TableInfo[] tables = [.. core.View.Tables.Values.Select(static table => table.Info).Where(table => table.Database == target)];
+        TableDescriptor[] tables = [.. core.View.Tables.Values.Select(static table => table.Info).Where(table => table.Database == target)];
         await fences.TryRaiseAsync(scope, tables);
         return scope.Ok(database);
     }

@@ -12,8 +12,8 @@ internal sealed class DroppedTableRequests(
         var (record, error) = await catalog.DatabaseInViewAsync(scope, database);
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
             .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
-                DroppedTables.PlainName(table.Info.Spec.Name), table.Info with { FormerNames = [] }, DroppedTables.DroppedAt(table),
-                TableHistory.KeptUntil(core.View, table, core.Host.VersionRetentionMs))),
+                DroppedTables.PlainName(table.Info.Spec.Name), table.Info.ToInfo() with { FormerNames = [] },
+                DroppedTables.DroppedAt(table), TableHistory.KeptUntil(core.View, table, core.Host.VersionRetentionMs))),
         ]));
     }
 
@@ -39,7 +39,7 @@ internal sealed class DroppedTableRequests(
     }
 
     /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>
-    public async Task<GeoResult<TableInfo>> PurgeAsync(RequestState scope, TableRef dropped, long id)
+    public async Task<GeoResult<TableDescriptor>> PurgeAsync(RequestState scope, TableRef dropped, long id)
     {
         var body = RequestIds.Hash($"purge table {RequestIds.Names(dropped.Database, dropped.Table)}");
         var request = new CatalogRequest(dropped.Database, SystemKeys.Dropped(id), scope.Options.IdempotencyKey, body);
@@ -52,7 +52,8 @@ internal sealed class DroppedTableRequests(
 
             return DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null) : (null, NotKept(dropped));
         });
-        return end.Error is { } failed ? scope.Fail<TableInfo>(failed) : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
+        return end.Error is { } failed ? scope.Fail<TableDescriptor>(failed)
+            : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
 
     /// <summary>Returns the writes that begin the removal of a kept table.</summary>
@@ -68,7 +69,7 @@ internal sealed class DroppedTableRequests(
         new(WriteKind.Put, SystemKeys.Removed(table), trace.Encode(), Precondition.None);
 
     // The record of the dropped table is read as it was before the undo, so that a repeated request gets a report too.
-    private async Task<GeoResult<UndroppedTable>> ReportAsync(RequestState scope, TableInfo table, HlcTimestamp undoneAt)
+    private async Task<GeoResult<UndroppedTable>> ReportAsync(RequestState scope, TableDescriptor table, HlcTimestamp undoneAt)
     {
         var key = SystemKeys.Dropped(table.Id);
         var end = await core.AskAsync(scope, key, new RangeOperation.Get([key], undoneAt.Previous));
@@ -79,7 +80,7 @@ internal sealed class DroppedTableRequests(
 
         var kept = SystemRecords.DecodeTable(record, default).Info;
         await fences.TryRaiseAsync(scope, [.. ForeignKey.To(core.View, table).Select(static one => one.Child)]);
-        return scope.Ok(new UndroppedTable(table, ForeignKeyUndo.Report(core.View, kept, table, scope.Options.FieldVersion))
+        return scope.Ok(new UndroppedTable(table.ToInfo(), ForeignKeyUndo.Report(core.View, kept, table, scope.Options.FieldVersion))
         {
             LeftOut = [.. DetachedTables.LeftOut(kept.Spec, table.Spec)],
         });
@@ -156,7 +157,7 @@ internal sealed class DroppedTableRequests(
     }
 
     // Its successor needs it unchanged, for reads of the past and for change feeds.
-    private static GeoError? CheckNotReplaced(TableInfo kept) => kept.Successor == 0 ? null : new(
+    private static GeoError? CheckNotReplaced(TableDescriptor kept) => kept.Successor == 0 ? null : new(
         GeoErrorKind.Unprocessable, "table-replaced",
         $"{kept.Spec.Name} has the rows from before its table was rewritten or truncated, and cannot be brought back; copy it instead",
         "table");

@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema;
 internal static class ForeignKeyUndo
 {
     /// <summary>Returns the writes that restore the keys that still fit. The rows were unchecked meanwhile, so they are tested.</summary>
-    public static List<KeyWrite> Restore(GatewayServices core, ImmutableArray<RemovedForeignKey> removed, TableInfo parent)
+    public static List<KeyWrite> Restore(GatewayServices core, ImmutableArray<RemovedForeignKey> removed, TableDescriptor parent)
     {
         var writes = new List<KeyWrite>();
         foreach (var keys in removed.GroupBy(static one => one.Table, static one => one.Key))
@@ -27,12 +27,13 @@ internal static class ForeignKeyUndo
     }
 
     /// <summary>Returns a table without its keys to other tables. See <see cref="DetachedTables"/>.</summary>
-    public static TableInfo WithOnlyOwnKeys(TableInfo table) =>
+    public static TableDescriptor WithOnlyOwnKeys(TableDescriptor table) =>
         ForeignKeyStates.With(table, table.Spec.ForeignKeys.Where(key => key.Link!.Parent == table.Id));
 
     /// <summary>Compares the keys of a dropped table, and those that referred to it, with the keys after its undo.</summary>
     /// <remarks>A client that reads only the fields of an earlier version could not decode the reason for another name.</remarks>
-    public static ImmutableArray<UndroppedForeignKey> Report(SystemView view, TableInfo kept, TableInfo table, byte fieldVersion)
+    public static ImmutableArray<UndroppedForeignKey> Report(
+        SystemView view, TableDescriptor kept, TableDescriptor table, byte fieldVersion)
     {
         var keys = kept.Spec.ForeignKeys.Where(static key => !key.IsTentative).Select(key => ReportOwn(view, key, table))
             .Concat(kept.RemovedForeignKeys.Select(removed => ReportReferrer(view, removed, table)));
@@ -41,7 +42,7 @@ internal static class ForeignKeyUndo
         return [.. keys.Select(key => keepsName || key.Outcome == ForeignKeyOutcome.Restored ? key : key with { Outcome = otherName })];
     }
 
-    private static UndroppedForeignKey ReportOwn(SystemView view, ForeignKeySpec key, TableInfo table)
+    private static UndroppedForeignKey ReportOwn(SystemView view, ForeignKeySpec key, TableDescriptor table)
     {
         if (Find(view, table, key) is { } restored)
         {
@@ -52,7 +53,7 @@ internal static class ForeignKeyUndo
         return new(table.Spec.Name, key, hasParent ? ForeignKeyOutcome.TableChanged : ForeignKeyOutcome.TableDropped);
     }
 
-    private static UndroppedForeignKey ReportReferrer(SystemView view, RemovedForeignKey removed, TableInfo parent)
+    private static UndroppedForeignKey ReportReferrer(SystemView view, RemovedForeignKey removed, TableDescriptor parent)
     {
         if (InUse(view, removed.Table)?.Info is not { } child)
         {
@@ -64,7 +65,7 @@ internal static class ForeignKeyUndo
             : new(child.Spec.Name, removed.Key, ObstacleOf(removed.Key, child, parent) ?? ForeignKeyOutcome.TableChanged);
     }
 
-    private static ForeignKeyOutcome? ObstacleOf(ForeignKeySpec key, TableInfo child, TableInfo parent)
+    private static ForeignKeyOutcome? ObstacleOf(ForeignKeySpec key, TableDescriptor child, TableDescriptor parent)
     {
         var all = ConstraintRules.WithPending(child);
         if (all.ForeignKeys.Any(other => other.Name == key.Name) || all.Checks.Any(check => check.Name == key.Name))
@@ -76,10 +77,10 @@ internal static class ForeignKeyUndo
         return fits ? null : ForeignKeyOutcome.TableChanged;
     }
 
-    private static TableInfo With(TableInfo child, ForeignKeySpec key, TableInfo parent) =>
+    private static TableDescriptor With(TableDescriptor child, ForeignKeySpec key, TableDescriptor parent) =>
         ForeignKeyStates.With(child, child.Spec.ForeignKeys.Add(ForeignKeyRecords.WithNames(key, child, parent)));
 
-    private static ForeignKeySpec? Find(SystemView view, TableInfo table, ForeignKeySpec key) => table.Spec.ForeignKeys
+    private static ForeignKeySpec? Find(SystemView view, TableDescriptor table, ForeignKeySpec key) => table.Spec.ForeignKeys
         .FirstOrDefault(one => one.Name == key.Name && one.Link!.Parent == TableSuccession.NewestOf(view, key.Link!.Parent));
 
     private static TableRecord? InUse(SystemView view, long table) =>

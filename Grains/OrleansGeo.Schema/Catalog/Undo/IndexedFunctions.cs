@@ -15,14 +15,14 @@ internal static class IndexedFunctions
     /// <param name="table">The table.</param>
     /// <param name="then">Returns the record that had an identity when the index existed, or null.</param>
     /// <param name="now">Returns the record that would take its place, or null.</param>
-    public static IndexSpec[] FindOutdated(TableSpec table, Func<long, TableInfo?> then, Func<long, TableInfo?> now) =>
+    public static IndexSpec[] FindOutdated(TableSpec table, Func<long, TableDescriptor?> then, Func<long, TableDescriptor?> now) =>
     [
         .. table.Indexes.Where(index => !PlantedBug.Is(BugKeepsOldBodies)
             && index.Functions.Any(use => TextOf(use, now) is not { } text || text != TextOf(use, then))),
     ];
 
     /// <summary>Returns a hash of the functions in use that the indexes of some tables call; null if they call none.</summary>
-    public static string? HashOf(IEnumerable<TableInfo> tables, ObjectGraph objects)
+    public static string? HashOf(IEnumerable<TableDescriptor> tables, ObjectGraph objects)
     {
         var texts = tables.SelectMany(static table => table.Spec.Indexes).SelectMany(static index => index.Functions)
             .Select(use => TextOf(use, objects.FindRecord)).OfType<string>().ToList();
@@ -35,6 +35,6 @@ internal static class IndexedFunctions
         $"the index {index.Name} of {DroppedTables.PlainName(table.Name)} calls a function that was changed or dropped since; "
         + "undo that change or undrop the function first, or get the rows with a copy or with a restore under another name", "table");
 
-    private static string? TextOf(ObjectUse use, Func<long, TableInfo?> find) =>
+    private static string? TextOf(ObjectUse use, Func<long, TableDescriptor?> find) =>
         find(use.Record)?.Spec.Routines.FirstOrDefault(routine => routine.Id == use.Part)?.Text;
 }

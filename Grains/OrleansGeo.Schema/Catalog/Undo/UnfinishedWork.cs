@@ -4,13 +4,13 @@ namespace OrleansGeo.Schema;
 internal static class UnfinishedWork
 {
     /// <summary>Returns the table without the constraints that were being tested. Its unfinished indexes are to be dropped.</summary>
-    public static TableInfo Abandon(TableInfo table) => table.WithoutValidations() with
+    public static TableDescriptor Abandon(TableDescriptor table) => table.WithoutValidations() with
     {
         IndexStates = [.. table.IndexStates.Select(static one => one.Phase == IndexPhase.Ready ? one : new(one.Id, IndexPhase.Leaving))],
     };
 
     /// <summary>Begins an operation that drops each unfinished index. Its earlier one may still be open, for example if paused.</summary>
-    public static IEnumerable<KeyWrite> DropLeavingIndexes(GatewayServices core, TableInfo table)
+    public static IEnumerable<KeyWrite> DropLeavingIndexes(GatewayServices core, TableDescriptor table)
     {
         foreach (var (index, state) in table.Spec.Indexes.Zip(table.IndexStates).Where(static one => one.Second.Phase != IndexPhase.Ready))
         {

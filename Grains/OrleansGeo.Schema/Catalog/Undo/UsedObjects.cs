@@ -12,7 +12,7 @@ internal static class UsedObjects
     public const string BugIgnoresChanges = "undo.ignores-changed-objects";
 
     /// <summary>Returns the records that a database had just before the drop of a record, as far as that record needs them.</summary>
-    public static async Task<(Func<long, TableInfo?> Find, GeoError? Error)> ReadBeforeDropAsync(
+    public static async Task<(Func<long, TableDescriptor?> Find, GeoError? Error)> ReadBeforeDropAsync(
         GatewayServices core, RequestState scope, TableRecord dropped)
     {
         var (view, at) = (core.View, DroppedTables.DroppedAt(dropped));
@@ -34,7 +34,7 @@ internal static class UsedObjects
     /// <param name="record">The record that comes back.</param>
     /// <param name="then">Returns the record that had an identity when the first record existed, or null.</param>
     /// <param name="now">Returns the record that has that identity now, or null. <see cref="UseRules"/> refuses a missing object.</param>
-    public static GeoError? Check(TableInfo record, Func<long, TableInfo?> then, Func<long, TableInfo?> now)
+    public static GeoError? Check(TableDescriptor record, Func<long, TableDescriptor?> then, Func<long, TableDescriptor?> now)
     {
         foreach (var use in PlantedBug.Is(BugIgnoresChanges) ? [] : UsesInText(record))
         {
@@ -52,11 +52,11 @@ internal static class UsedObjects
     }
 
     // TypeLinks compares the types of columns, and UseRules the functions of triggers.
-    private static IEnumerable<ObjectUse> UsesInText(TableInfo record) =>
+    private static IEnumerable<ObjectUse> UsesInText(TableDescriptor record) =>
         record.Spec.Uses.Where(static use => use.User is UserKind.Record or UserKind.Routine)
             .Concat(ObjectUses.UsesInTrees(record));
 
-    private static bool MeansSame(TableInfo then, TableInfo now, int part) => then.Spec.Kind switch
+    private static bool MeansSame(TableDescriptor then, TableDescriptor now, int part) => then.Spec.Kind switch
     {
         RecordKind.Type => TypeCopies.KeepsValues(TypeRecords.Of(then)!.Type, TypeRecords.Of(now)!.Type),
         RecordKind.Routines when part != ObjectUse.Whole => SignatureOf(then, part).SequenceEqual(SignatureOf(now, part)),
@@ -71,7 +71,7 @@ internal static class UsedObjects
             : (then.Type, then.SqlType) == (now.Type, now.SqlType);
 
     // The id of a dropped routine can be given to another overload.
-    private static IEnumerable<object> SignatureOf(TableInfo record, int routine)
+    private static IEnumerable<object> SignatureOf(TableDescriptor record, int routine)
     {
         var syntax = StoredRoutines.In(record.Spec).First(one => one.Id == routine).Syntax;
         return syntax.Parameters.Select(static one => (one.Mode, one.Type.Text) as object).Append((syntax.ReturnsSet, syntax.Result?.Text));

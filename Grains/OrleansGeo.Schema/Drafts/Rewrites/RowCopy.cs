@@ -6,7 +6,8 @@ namespace OrleansGeo.Schema.Drafts;
 /// So writers do nothing for the copy, and two rows that collide in the successor have existed at the same time. The rows that the
 /// transaction of the draft writes are left out until the end. Each method returns null, or the error that ends the rewrite.
 /// </summary>
-internal sealed class RowCopy(GatewayServices core, DraftServices services, CatalogDraft draft, TableInfo table, SuccessorWriter writer)
+internal sealed class RowCopy(
+    GatewayServices core, DraftServices services, CatalogDraft draft, TableDescriptor table, SuccessorWriter writer)
 {
     /// <summary>Test builds only: the copy of a row stays when the row is deleted, or gets another key.</summary>
     public const string BugKeepsOldCopies = "rewrites.keeps-old-copies";

@@ -15,7 +15,7 @@ internal static class Successors
 
     /// <summary>Returns the work that fills the successor of a table, or the reason why it cannot have one.</summary>
     public static (RowWork.Replace? Work, GeoError? Error) Plan(
-        SystemView view, DatabaseSpec database, TableInfo table, TableReplacement change, ref long nextId)
+        SystemView view, DatabaseSpec database, TableDescriptor table, TableReplacement change, ref long nextId)
     {
         if (!IsAsPlanned(view, table, change))
         {
@@ -44,7 +44,7 @@ internal static class Successors
         return [.. own.Select(key => (table.Id, key.Name)).Union(others.Select(static key => (key.Child.Id, key.Spec.Name)))];
     }
 
-    private static bool IsAsPlanned(SystemView view, TableInfo table, TableReplacement change)
+    private static bool IsAsPlanned(SystemView view, TableDescriptor table, TableReplacement change)
     {
         var (planned, along) = (change.Planned, (change as TableReplacement.Truncate)?.Along);
         return (table.Id, table.Spec.PrimaryKeyName, table.Partitions.Length)
@@ -54,11 +54,11 @@ internal static class Successors
             && IndexesOf(table).SequenceEqual(IndexesOf(planned))
             && (along is null || ForeignKey.To(view, table).All(key => along.Contains(key.Child.Identity)));
 
-        static IEnumerable<(string, long)> IndexesOf(TableInfo one) =>
+        static IEnumerable<(string, long)> IndexesOf(TableDescriptor one) =>
             one.Spec.Indexes.Zip(one.IndexStates, static (index, state) => (index.Name, state.Id));
     }
 
-    private static TableSpec SpecOf(TableInfo table, TableSpec next) => table.Spec with
+    private static TableSpec SpecOf(TableDescriptor table, TableSpec next) => table.Spec with
     {
         Columns = next.Columns,
         PrimaryKey = next.PrimaryKey,
@@ -72,11 +72,11 @@ internal static class Successors
             : table.Spec.Locality,
     };
 
-    private static ImmutableArray<ColumnOrigin> OriginsOf(TableInfo table, TableReplacement.Truncate truncate) =>
+    private static ImmutableArray<ColumnOrigin> OriginsOf(TableDescriptor table, TableReplacement.Truncate truncate) =>
         [.. table.ColumnIds.Select((_, position) => new ColumnOrigin(position) { KeepsCounter = !truncate.RestartsSequences })];
 
     // Rows of a region that the database has dropped stay in a partition that accepts no new ones.
-    private static TableInfo Empty(DatabaseSpec database, TableInfo table, TableSpec spec, ref long nextId)
+    private static TableDescriptor Empty(DatabaseSpec database, TableDescriptor table, TableSpec spec, ref long nextId)
     {
         var empty = CatalogChanges.NewTable(nextId, database, spec);
         var next = nextId + empty.Partitions.Length;
@@ -96,7 +96,7 @@ internal static class Successors
         return TableSuccession.Relinked(successor, table.Id, successor.Id);
     }
 
-    private static TableInfo WithColumns(TableInfo successor, TableInfo table, ImmutableArray<ColumnOrigin> origins)
+    private static TableDescriptor WithColumns(TableDescriptor successor, TableDescriptor table, ImmutableArray<ColumnOrigin> origins)
     {
         var nextId = table.NextColumnId();
         ImmutableArray<int> ids = [.. origins.Select(origin => origin.Position < 0 ? nextId++ : table.ColumnIds[origin.Position])];

@@ -22,10 +22,10 @@ internal sealed record ColumnOrigin(int Position)
 /// <summary>A change that gives a table a successor with other rows. Closed.</summary>
 internal abstract record TableReplacement
 {
-    private TableReplacement(TableInfo planned) => Planned = planned;
+    private TableReplacement(TableDescriptor planned) => Planned = planned;
 
     /// <summary>The table for which the change was planned.</summary>
-    public TableInfo Planned { get; }
+    public TableDescriptor Planned { get; }
 
     public TableRef Table => new(Planned.Database, Planned.Spec.Name);
 
@@ -33,7 +33,7 @@ internal abstract record TableReplacement
     /// <param name="Planned">The table.</param>
     /// <param name="Spec">Its next columns, key, indexes and checks. All else stays as the table has it.</param>
     /// <param name="Origins">One for each column of <paramref name="Spec"/>.</param>
-    public sealed record Rewrite(TableInfo Planned, TableSpec Spec, ImmutableArray<ColumnOrigin> Origins) : TableReplacement(Planned)
+    public sealed record Rewrite(TableDescriptor Planned, TableSpec Spec, ImmutableArray<ColumnOrigin> Origins) : TableReplacement(Planned)
     {
         /// <summary>The locality and the goal that the successor gets instead of those of the table.</summary>
         public TableMove Move { get; init; } = new();
@@ -43,5 +43,6 @@ internal abstract record TableReplacement
     /// <param name="Planned">The table.</param>
     /// <param name="RestartsSequences">Its sequences begin again.</param>
     /// <param name="Along">The identities of all tables that the statement truncates. No other table may refer to it.</param>
-    public sealed record Truncate(TableInfo Planned, bool RestartsSequences, ImmutableHashSet<long> Along) : TableReplacement(Planned);
+    public sealed record Truncate(
+        TableDescriptor Planned, bool RestartsSequences, ImmutableHashSet<long> Along) : TableReplacement(Planned);
 }

@@ -11,7 +11,7 @@ internal sealed class EntryRemovalJob(GatewayServices core, SchemaFences fences,
     public string Kind => EntryRemovalState.Kind;
 
     /// <summary>Returns the write that begins such an operation.</summary>
-    public static KeyWrite Begin(string id, TableInfo table, long index, HlcTimestamp now) => OperationRecords.Begin(
+    public static KeyWrite Begin(string id, TableDescriptor table, long index, HlcTimestamp now) => OperationRecords.Begin(
         new(id, table.Database, Table: null, OperationState.Running, now, null)
         {
             Job = new(

@@ -17,7 +17,7 @@ internal sealed class EntryTransactions(
     /// now.
     /// </summary>
     public async Task<IndexJobState?> WriteAsync(
-        RequestState scope, TableInfo table, RowIndex index, IndexJobState job, List<FoundValue> rows, HlcTimestamp readAt)
+        RequestState scope, TableDescriptor table, RowIndex index, IndexJobState job, List<FoundValue> rows, HlcTimestamp readAt)
     {
         IReadOnlyDictionary<Key, FoundValue> found = rows.ToDictionary(static row => row.Key);
         var suspected = new HashSet<string>(StringComparer.Ordinal);
@@ -83,7 +83,7 @@ internal sealed class EntryTransactions(
     }
 
     /// <summary>True if one of some rows that were read together cannot have its entry.</summary>
-    public static bool HasFault(TableInfo table, RowIndex index, List<RowEntry> entries) =>
+    public static bool HasFault(TableDescriptor table, RowIndex index, List<RowEntry> entries) =>
         FindFault(table, index, entries, ImmutableDictionary<Key, FoundValue>.Empty) is not null;
 
     /// <summary>
@@ -132,7 +132,8 @@ internal sealed class EntryTransactions(
     }
 
     // Everything was read at one timestamp. So if two rows were found with the same values, they have them at the same time.
-    private static Fault? FindFault(TableInfo table, RowIndex index, List<RowEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
+    private static Fault? FindFault(
+        TableDescriptor table, RowIndex index, List<RowEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
     {
         var taken = new Dictionary<Key, ImmutableArray<Datum>>();
         foreach (var (row, entry, failure) in entries)
@@ -174,7 +175,7 @@ internal sealed class EntryTransactions(
     private static string Show(ImmutableArray<Datum> key) => string.Join('/', key.Select(static value => DatumText.Format(value)));
 
     // The record of the job is in every region, and the message of an error may quote values of the row.
-    private IndexJobState Failed(IndexJobState job, TableInfo table, Fault fault)
+    private IndexJobState Failed(IndexJobState job, TableDescriptor table, Fault fault)
     {
         var isRestricted = table.Partitions.Any(one => RestrictedEntries.IsRestricted(core.View, one.Id));
         return (fault.Finding is { } finding ? job.With(finding) : job) with

@@ -52,7 +52,8 @@ internal sealed class IndexBackfill(
     private readonly Dictionary<(long Table, long Index), long> _shrunkBytes = [];
 
     /// <summary>Fills a part of an index. Returns null when that is not possible now, or when it must stop.</summary>
-    public async Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job, Func<bool> mustStop)
+    public async Task<IndexJobStep?> FillAsync(
+        RequestState scope, TableDescriptor table, RowIndex index, IndexJobState job, Func<bool> mustStop)
     {
         var (fill, rows) = (new Filling(scope, table, index, mustStop), IndexSpans.Rows(table, job.Next));
         if (index is { Spec.Unique: true, IsUniqueInPartition: false })
@@ -82,7 +83,7 @@ internal sealed class IndexBackfill(
     }
 
     /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>
-    public Task<IndexJobStep?> ClearAsync(RequestState scope, TableInfo table, IndexJobState job) => ScanAsync(
+    public Task<IndexJobStep?> ClearAsync(RequestState scope, TableDescriptor table, IndexJobState job) => ScanAsync(
         scope, IndexSpans.Entries(table, job.IndexId, job.Next), job, async (job, page) =>
         {
             var isCleared = page.Rows.IsEmpty || await TryRemoveAsync(scope, page.Rows);
@@ -210,5 +211,5 @@ internal sealed class IndexBackfill(
     // Other requests wait for a closed table, so its work takes no pause.
     private Task RestAsync(JobThrottle throttle) => pending is null ? throttle.RestAsync() : Task.CompletedTask;
 
-    private sealed record Filling(RequestState Scope, TableInfo Table, RowIndex Index, Func<bool> MustStop);
+    private sealed record Filling(RequestState Scope, TableDescriptor Table, RowIndex Index, Func<bool> MustStop);
 }

@@ -12,7 +12,7 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
     private const int BytesPerStep = 1024 * 1024;
 
     /// <summary>Compares a part of the table. Returns null when that is not possible now.</summary>
-    public async Task<IndexJobStep?> CompareAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job)
+    public async Task<IndexJobStep?> CompareAsync(RequestState scope, TableDescriptor table, RowIndex index, IndexJobState job)
     {
         if (job.At == HlcTimestamp.Zero)
         {

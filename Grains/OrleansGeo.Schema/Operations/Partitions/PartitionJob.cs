@@ -59,21 +59,21 @@ internal sealed class PartitionJob(
     }
 
     // A former rule would keep rows from moving, so it ends first.
-    private static bool MovesRowsNext(TableInfo table) => table.Becomes is not null && !FormerRegionRule.IsInUse(table);
+    private static bool MovesRowsNext(TableDescriptor table) => table.Becomes is not null && !FormerRegionRule.IsInUse(table);
 
     // Returns the next record of a table whose rows do not move next. It may be written once the ranges reject requests that use a
     // record older than the current one.
-    private TableInfo? NextRecord(TableInfo table, DatabaseSpec database)
+    private TableDescriptor? NextRecord(TableDescriptor table, DatabaseSpec database)
     {
         var settled = TableHistory.Settled(table, core.Host.Clock);
         return TableLocalityChanges.Opened(settled ?? table, database) is { } opened ? TableHistory.Keep(table, opened) : settled;
     }
 
-    private static string NameOf(TableInfo table) => $"{table.Database}\0{table.Spec.Name}";
+    private static string NameOf(TableDescriptor table) => $"{table.Database}\0{table.Spec.Name}";
 
-    private bool IsPaused(TableInfo table) => OperationsOn(table).Any(static operation => operation.State == OperationState.Paused);
+    private bool IsPaused(TableDescriptor table) => OperationsOn(table).Any(static operation => operation.State == OperationState.Paused);
 
-    private IEnumerable<OperationRecord> OperationsOn(TableInfo table) => core.View.Operations.Values.Where(
+    private IEnumerable<OperationRecord> OperationsOn(TableDescriptor table) => core.View.Operations.Values.Where(
         operation => operation is { HasEnded: false, MovesData: true }
             && operation.Database == table.Database && (operation.Table ?? table.Spec.Name) == table.Spec.Name);
 
@@ -135,7 +135,7 @@ internal sealed class PartitionJob(
     }
 
     // Returns null, or why the operation has not ended yet.
-    private async Task<string?> FailAsync(TableInfo table, string failure)
+    private async Task<string?> FailAsync(TableDescriptor table, string failure)
     {
         var scope = core.Host.NewRequest(s_stepTimeout);
         var (plan, error) = await placement.PlanFailureAsync(
@@ -149,7 +149,7 @@ internal sealed class PartitionJob(
     }
 
     // The write replaces the very record that the ranges enforce, so nothing has changed since.
-    private async Task WriteAsync(RequestState scope, TableRecord table, Func<DatabaseSpec, TableInfo?> nextRecord)
+    private async Task WriteAsync(RequestState scope, TableRecord table, Func<DatabaseSpec, TableDescriptor?> nextRecord)
     {
         var key = SystemKeys.Database(table.Info.Database);
         if (await catalog.ReadAsync(scope, key) is { Found.Values: [{ Value: { } owner } found] }

@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema.Operations;
 /// <param name="Next">The next record of the table.</param>
 /// <param name="Obstacle">Why the step could not be completed now.</param>
 /// <param name="Failure">Why no later step can complete it.</param>
-internal readonly record struct GatheringStep(TableInfo? Next = null, string? Obstacle = null, string? Failure = null);
+internal readonly record struct GatheringStep(TableDescriptor? Next = null, string? Obstacle = null, string? Failure = null);
 
 /// <summary>
 /// Moves the rows of a table that stops being regional by row. Each row moves as if a client had changed its region, so reads and writes
@@ -21,7 +21,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
     private readonly Dictionary<long, Key> _resumes = [];
 
     /// <summary>Executes the next step. The ranges of the table must reject requests that use an older record.</summary>
-    public async Task<GatheringStep> StepAsync(RequestState scope, TableInfo table, DatabaseSpec database)
+    public async Task<GatheringStep> StepAsync(RequestState scope, TableDescriptor table, DatabaseSpec database)
     {
         if (GatheringChecks.CheckRecords(table, database) is { } impossible)
         {
@@ -59,7 +59,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
 
     // Moves the first rows from a key on. Without a step there are none, at the timestamp that is returned.
     private async Task<(GatheringStep? Step, HlcTimestamp EmptyAt)> MoveFirstAsync(
-        RequestState scope, TableInfo table, DatabaseSpec database, Key from)
+        RequestState scope, TableDescriptor table, DatabaseSpec database, Key from)
     {
         var (target, emptyAt) = (table.GatherPartition(), HlcTimestamp.Zero);
         foreach (var partition in table.Partitions.Where(partition => partition != target).OrderBy(static partition => partition.Id))
@@ -96,7 +96,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
                 && (bound.Contains(node.Region) || node.Region == database.WitnessRegion))));
     }
 
-    private async Task<GatheringStep> MoveAsync(TableInfo table, ImmutableArray<FoundValue> rows, string target)
+    private async Task<GatheringStep> MoveAsync(TableDescriptor table, ImmutableArray<FoundValue> rows, string target)
     {
         var region = KeyValuePair.Create(((TableLocality.RegionalByRow)table.Spec.Locality).Column, Datum.FromString(target));
         foreach (var some in rows.Chunk(ParallelMoves))

@@ -11,7 +11,7 @@ internal sealed record RowFault(string SqlState, string Description);
 internal abstract class NewConstraint
 {
     /// <summary>Returns the constraint of an operation; null if a later change of the table has removed it.</summary>
-    public static NewConstraint? Of(SystemView view, TableInfo table, string operation) =>
+    public static NewConstraint? Of(SystemView view, TableDescriptor table, string operation) =>
         table.ColumnHistories.FirstOrDefault(history => history.NullCheck == operation) is { } column
             ? new NotNull(table, table.ColumnIds.IndexOf(column.ColumnId))
         : table.PendingChecks.FirstOrDefault(pending => pending.Operation == operation) is { } check ? new Check(table, check)
@@ -19,7 +19,7 @@ internal abstract class NewConstraint
         : NewForeignKeys.Find(view, table, operation);
 
     /// <summary>The other tables on whose rows the constraint depends.</summary>
-    public virtual IEnumerable<TableInfo> OtherTables => [];
+    public virtual IEnumerable<TableDescriptor> OtherTables => [];
 
     /// <summary>Whether only the runner of SQL can test a row. Only a draft adds such a constraint.</summary>
     public virtual bool NeedsSql => false;
@@ -43,30 +43,30 @@ internal abstract class NewConstraint
     public virtual ValueTask<RowFault?> TestAsync(Datum[] row, TreeEvaluation sql) => new(Test(row));
 
     /// <summary>Computes the next record of the table, with the constraint in force. Returns null if that is possible.</summary>
-    public abstract GeoError? TryAccept(out TableInfo next);
+    public abstract GeoError? TryAccept(out TableDescriptor next);
 
     /// <summary>Returns the next record of the table, without the constraint.</summary>
-    public abstract TableInfo Withdraw();
+    public abstract TableDescriptor Withdraw();
 
     // The record of the operation is stored in every region, and the message may quote values that must stay in one.
     private static RowFault? FaultOf(RowViolation? violation) =>
         violation is null ? null : new(violation.State, (violation with { Message = null }).Description);
 
-    private sealed class NotNull(TableInfo table, int position) : NewConstraint
+    private sealed class NotNull(TableDescriptor table, int position) : NewConstraint
     {
         public override RowFault? Test(Datum[] row) => !row[position].IsNull ? null : new(
             SqlStates.NotNullViolation, $"has no value in {table.Spec.Columns[position].Name}: give all rows a value, then try again");
 
-        public override GeoError? TryAccept(out TableInfo next)
+        public override GeoError? TryAccept(out TableDescriptor next)
         {
             next = ColumnChanges.EndNullCheck(table, position, isNullable: false);
             return null;
         }
 
-        public override TableInfo Withdraw() => ColumnChanges.EndNullCheck(table, position, isNullable: true);
+        public override TableDescriptor Withdraw() => ColumnChanges.EndNullCheck(table, position, isNullable: true);
     }
 
-    private sealed class Check(TableInfo table, PendingCheck pending) : NewConstraint
+    private sealed class Check(TableDescriptor table, PendingCheck pending) : NewConstraint
     {
         private readonly BoundCheck _bound = BoundCheck.Of(pending.Check, table.Spec);
 
@@ -82,16 +82,16 @@ internal abstract class NewConstraint
             return FaultOf(value.IsFalse ? _bound.Violation : null);
         }
 
-        public override GeoError? TryAccept(out TableInfo next)
+        public override GeoError? TryAccept(out TableDescriptor next)
         {
             next = Withdraw() with { Spec = table.Spec with { Checks = table.Spec.Checks.Add(pending.Check) } };
             return null;
         }
 
-        public override TableInfo Withdraw() => IndexSteps.Newer(table) with { PendingChecks = table.PendingChecks.Remove(pending) };
+        public override TableDescriptor Withdraw() => IndexSteps.Newer(table) with { PendingChecks = table.PendingChecks.Remove(pending) };
     }
 
-    private sealed class DeclaredType(TableInfo table, PendingType pending) : NewConstraint
+    private sealed class DeclaredType(TableDescriptor table, PendingType pending) : NewConstraint
     {
         private readonly RowLayout _layout = RowLayout.Of(table);
 
@@ -119,14 +119,14 @@ internal abstract class NewConstraint
         public override int? OutdatedColumnOf(Datum[] row) => $"{InPresentForm(row)}" != $"{row[Position]}" ? Position : null;
 
         // The column may have got a default or an index meanwhile.
-        public override GeoError? TryAccept(out TableInfo next)
+        public override GeoError? TryAccept(out TableDescriptor next)
         {
             var error = TypeChanges.TryApply(table with { PendingType = null }, Position, pending.SqlType, out next);
             next = TableHistory.KeepColumns(table, next);
             return error;
         }
 
-        public override TableInfo Withdraw() => IndexSteps.Newer(table) with { PendingType = null };
+        public override TableDescriptor Withdraw() => IndexSteps.Newer(table) with { PendingType = null };
 
         private Datum InPresentForm(Datum[] row) => _layout.Types[Position].Assign(row[Position], new());
     }

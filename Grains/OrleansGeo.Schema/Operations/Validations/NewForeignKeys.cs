@@ -3,15 +3,15 @@ using OrleansGeo.Expressions;
 namespace OrleansGeo.Schema.Operations;
 
 /// <summary>The foreign keys of a table that one operation tests. No row shows a fault by itself; its parents have to be read.</summary>
-internal sealed class NewForeignKeys(TableInfo table, ForeignKey[] keys, string operation) : NewConstraint
+internal sealed class NewForeignKeys(TableDescriptor table, ForeignKey[] keys, string operation) : NewConstraint
 {
-    public override IEnumerable<TableInfo> OtherTables =>
+    public override IEnumerable<TableDescriptor> OtherTables =>
         keys.Select(static key => key.Parent.Table).Where(parent => parent.Id != table.Id).DistinctBy(static parent => parent.Id);
 
     public override HlcTimestamp ReadableFrom => keys.Max(static key => key.Parent.ReadableFrom);
 
     /// <summary>Returns the keys of an operation; null if it has none any more.</summary>
-    public static NewForeignKeys? Find(SystemView view, TableInfo table, string operation) =>
+    public static NewForeignKeys? Find(SystemView view, TableDescriptor table, string operation) =>
         table.Spec.ForeignKeys.Where(key => key.Validation == operation).Select(key => ForeignKey.Of(view, table, key)!).ToArray()
             is [_, ..] keys ? new(table, keys, operation) : null;
 
@@ -34,17 +34,17 @@ internal sealed class NewForeignKeys(TableInfo table, ForeignKey[] keys, string 
         }
     }
 
-    public override GeoError? TryAccept(out TableInfo next)
+    public override GeoError? TryAccept(out TableDescriptor next)
     {
         next = Settle(table with { SchemaVersion = table.SchemaVersion + 1 }, isValid: true);
         return null;
     }
 
-    public override TableInfo Withdraw() => Settle(
+    public override TableDescriptor Withdraw() => Settle(
         ForeignKeyStates.With(
             IndexSteps.Newer(table), table.Spec.ForeignKeys.Where(key => !(key.IsTentative && key.Validation == operation))),
         isValid: false);
 
-    private TableInfo Settle(TableInfo next, bool isValid) =>
+    private TableDescriptor Settle(TableDescriptor next, bool isValid) =>
         ForeignKeyStates.Change(next, key => key.Validation == operation, key => ForeignKeyStates.Settled(key, isValid));
 }

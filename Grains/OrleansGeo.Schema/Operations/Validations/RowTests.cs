@@ -41,7 +41,7 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
     /// Returns a timestamp above all writes to some tables; null if a range did not answer. The question waits for transactions that wrote
     /// their intents before a fence, and may commit at a later timestamp.
     /// </summary>
-    public async Task<HlcTimestamp?> LatestAsync(RequestState scope, IEnumerable<TableInfo> tables)
+    public async Task<HlcTimestamp?> LatestAsync(RequestState scope, IEnumerable<TableDescriptor> tables)
     {
         var answers = new List<RangeOutcome?>();
         var error = await SpansByRange.AskAsync(

@@ -42,7 +42,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
             return End(job, table, constraint.Withdraw());
         }
 
-        TableInfo[] tables = [table.Info, .. constraint.OtherTables];
+        TableDescriptor[] tables = [table.Info, .. constraint.OtherTables];
         Array.ForEach(tables, scope.AddTable);
         if (progress.At != HlcTimestamp.Zero && progress.At >= constraint.ReadableFrom)
         {
@@ -75,7 +75,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         return false;
     }
 
-    private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableInfo[] tables)
+    private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableDescriptor[] tables)
     {
         foreach (var table in tables)
         {
@@ -155,7 +155,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         return outdated.Count == 0 || await rewrites.RunAsync(layout.Table, outdated);
     }
 
-    private JobState Counted(JobState job, TableInfo table, Key? next)
+    private JobState Counted(JobState job, TableDescriptor table, Key? next)
     {
         RangeDescriptor[] ranges = [.. core.View.RangesByStart.Values.Where(range => table.HomeOf(range.PartitionId) is not null)];
         return job with { Ranges = ranges.Length, RangesDone = ranges.Count(range => range.Span.End <= next) };
@@ -166,7 +166,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         End(job with { Failure = why, Data = (progress with { SqlState = sqlState }).Encode() }, table, constraint.Withdraw());
 
     // The parent of a foreign key that is removed again loses its entry.
-    private JobStep End(JobState job, TableRecord table, TableInfo next)
+    private JobStep End(JobState job, TableRecord table, TableDescriptor next)
     {
         ImmutableArray<KeyWrite> writes = [IndexRequests.Write(table, next)];
         var hasFewerKeys = next.Spec.ForeignKeys.Length < table.Info.Spec.ForeignKeys.Length;

@@ -23,7 +23,7 @@ internal sealed class ValueRewrites(IGeoStore store)
     private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(10)) { SkipsTriggers = true };
 
     /// <summary>Returns false if some values may be left. It can be repeated.</summary>
-    public async Task<bool> RunAsync(TableInfo table, List<OutdatedValue> values)
+    public async Task<bool> RunAsync(TableDescriptor table, List<OutdatedValue> values)
     {
         var name = new TableRef(table.Database, table.Spec.Name);
         var batch = await store.WriteRowsAsync(name, [.. values.Select(static one => one.Rewrite)], s_options, CancellationToken.None);

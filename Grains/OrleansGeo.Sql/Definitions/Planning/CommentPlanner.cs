@@ -26,7 +26,7 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
         return new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
     }
 
-    private TableInfo SequenceOf(TableSyntax name)
+    private TableDescriptor SequenceOf(TableSyntax name)
     {
         if (catalog.FindSerial(name) is not null)
         {

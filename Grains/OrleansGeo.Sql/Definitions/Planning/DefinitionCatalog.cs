@@ -13,7 +13,7 @@ namespace OrleansGeo.Sql;
 /// <param name="view">The snapshot. Only the tables that a statement names are read from it.</param>
 internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) : ICollationCatalog
 {
-    private readonly Dictionary<string, TableInfo> _read = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TableDescriptor> _read = new(StringComparer.Ordinal);
 
     public DatabaseSpec Database => database;
 
@@ -35,7 +35,7 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     public bool HasSchema(string name) => Database.Schemas.Contains(name);
 
-    public IEnumerable<TableInfo> TemporaryRecordsIn(string schema) => TemporaryTables.In(view, Database.Name, schema);
+    public IEnumerable<TableDescriptor> TemporaryRecordsIn(string schema) => TemporaryTables.In(view, Database.Name, schema);
 
     public Collation? FindCollation(string schema, string name) => DatabaseCollations.Find(Database.Collations, schema, name);
 
@@ -108,7 +108,7 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
         .FirstOrDefault(one => one == created || (HasRelation(one) && !HasType(one)));
 
     /// <summary>Returns an existing table as it was before the statement.</summary>
-    public TableInfo InfoOf(string table) =>
+    public TableDescriptor InfoOf(string table) =>
         _read.GetValueOrDefault(table) ?? (_read[table] = HeldTables.WithoutHold(view.Tables[(database.Name, table)].Info));
 
     public bool HasTable(string name) => view.Tables.ContainsKey((database.Name, name)) && !UnfinishedTables.IsName(name);
@@ -144,7 +144,7 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     /// <summary>Returns a sequence of CREATE SEQUENCE, or null.</summary>
     /// <exception cref="SqlException">The name is that of another relation.</exception>
-    public TableInfo? FindSequence(TableSyntax name) => Resolve(name) switch
+    public TableDescriptor? FindSequence(TableSyntax name) => Resolve(name) switch
     {
         null => null,
         var found when HasSequence(found) => InfoOf(found),
@@ -228,6 +228,6 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     }
 
     // A check that is being added has its name already, and can be dropped.
-    private static TableSpec SpecOf(TableInfo table) =>
+    private static TableSpec SpecOf(TableDescriptor table) =>
         table.Spec with { Checks = table.Spec.Checks.AddRange(table.PendingChecks.Select(static pending => pending.Check)) };
 }

@@ -104,7 +104,7 @@ internal abstract record DefinitionStep
     public TableEdit Edit => new(Request) { DroppedId = DroppedId, RemovedForeignKeys = RemovedForeignKeys, Sources = Sources };
 
     /// <inheritdoc cref="TableEdit.Sources"/>
-    public ImmutableArray<TableInfo> Sources { get; init; } = [];
+    public ImmutableArray<TableDescriptor> Sources { get; init; } = [];
 
     /// <summary>The id of the database, table or index that the step drops. A newer one with the same name must stay.</summary>
     public long? DroppedId { get; init; }

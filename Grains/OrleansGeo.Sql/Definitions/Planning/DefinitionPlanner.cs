@@ -42,7 +42,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     }
 
     /// <summary>Plans the rewrite of a table whose rows are still stored by a key that was dropped.</summary>
-    public static DefinitionPlan PlanWithoutKey(DatabaseSpec database, TableInfo table, EvaluationContext context)
+    public static DefinitionPlan PlanWithoutKey(DatabaseSpec database, TableDescriptor table, EvaluationContext context)
     {
         var catalog = new DefinitionCatalog(database, DraftViews.With(SystemView.Empty, [table]));
         var steps = new TableSteps(new(catalog, table.Spec, context), new());
@@ -149,7 +149,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     public void DropTables(DropTableStatement drop)
     {
-        var (tables, steps) = (new List<TableInfo>(), new Dictionary<long, DefinitionStep>());
+        var (tables, steps) = (new List<TableDescriptor>(), new Dictionary<long, DefinitionStep>());
         foreach (var name in drop.Tables.DistinctBy(NameOf))
         {
             var missing = catalog.CheckQualifier(name.Schema)

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Record">Its record.</param>
 /// <param name="Cascades">Whether the statement has CASCADE.</param>
 /// <param name="Part">The <see cref="ObjectUse.Part"/>.</param>
-internal sealed record ObjectDrop(TableInfo Record, bool Cascades, int Part = ObjectUse.Whole);
+internal sealed record ObjectDrop(TableDescriptor Record, bool Cascades, int Part = ObjectUse.Whole);
 
 /// <summary>
 /// Applies RESTRICT and CASCADE to the users of the <see cref="DefinitionPlan.Drops"/>, after all else is planned. It also adds the steps
@@ -56,7 +56,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
     }
 
     // A connection without any of its temporary objects takes them as lost. So it keeps a record of functions that has none.
-    private void LeavePlaceholder(TableInfo dropped)
+    private void LeavePlaceholder(TableDescriptor dropped)
     {
         var schema = QualifiedNames.SchemaOf(dropped.Spec.Name);
         if (!catalog.TemporaryRecordsIn(schema).Any(static one => one.Spec is { Kind: RecordKind.Routines, Routines.IsEmpty: true }))
@@ -66,10 +66,10 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    private SortedSet<(UserKind Kind, int Id)> PartsOf(TableInfo record) =>
+    private SortedSet<(UserKind Kind, int Id)> PartsOf(TableDescriptor record) =>
         _parts.GetValueOrDefault(record.Spec.Name) ?? (_parts[record.Spec.Name] = []);
 
-    private void Cascade(ObjectDrop drop, TableInfo user, ObjectUse use)
+    private void Cascade(ObjectDrop drop, TableDescriptor user, ObjectUse use)
     {
         // An index has no id in a use, so its position stands for it.
         var mayHaveUsers = use.User is UserKind.Record or UserKind.Column or UserKind.Routine;
@@ -101,7 +101,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
     }
 
     // The step comes first, because it requires that its record is as planned.
-    private void Redefine(TableInfo record, List<(UserKind Kind, int Id)> parts)
+    private void Redefine(TableDescriptor record, List<(UserKind Kind, int Id)> parts)
     {
         if (parts.Count == 0)
         {
@@ -119,7 +119,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
     }
 
     // A rewrite replaces all steps of its plan, so each table gets its own.
-    private void DropParts(TableInfo table, List<(UserKind Kind, int Id)> parts)
+    private void DropParts(TableDescriptor table, List<(UserKind Kind, int Id)> parts)
     {
         if (parts.Count == 0)
         {
@@ -142,7 +142,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
         plan.DroppedKeys.UnionWith(own.DroppedKeys);
     }
 
-    private TableAction DropOf(TableInfo table, UserKind kind, int id)
+    private TableAction DropOf(TableDescriptor table, UserKind kind, int id)
     {
         var name = new Identifier(
             kind == UserKind.Check ? ObjectUses.CheckOf(table, id).Name : table.Spec.Columns[table.ColumnIds.IndexOf(id)].Name,

@@ -96,9 +96,10 @@ internal static class ForeignKeySteps
     /// Drops the foreign keys that prevent the drop of some tables. Returns the tables in an order in which they can be dropped: children
     /// come first, so that they keep their keys for an undo, unless they are in a cycle.
     /// </summary>
-    public static List<TableInfo> ReleaseTables(DefinitionPlan plan, ObjectGraph objects, List<TableInfo> dropped, bool cascades)
+    public static List<TableDescriptor> ReleaseTables(
+        DefinitionPlan plan, ObjectGraph objects, List<TableDescriptor> dropped, bool cascades)
     {
-        var (left, ordered) = (dropped.ToList(), new List<TableInfo>());
+        var (left, ordered) = (dropped.ToList(), new List<TableDescriptor>());
         var leftIds = dropped.Select(static table => table.Id).ToHashSet();
         foreach (var table in dropped)
         {
@@ -122,29 +123,29 @@ internal static class ForeignKeySteps
 
         return ordered;
 
-        IEnumerable<Dependency> KeysOfOthersTo(TableInfo table) =>
+        IEnumerable<Dependency> KeysOfOthersTo(TableDescriptor table) =>
             KeysTo(table, objects).Where(one => one.Record.Id != table.Id && leftIds.Contains(one.Record.Id));
     }
 
     /// <summary>Returns the foreign keys to a table that a plan drops, without those that were still being added.</summary>
-    public static RemovedForeignKey[] RemovedFor(DefinitionPlan plan, ObjectGraph objects, TableInfo parent) =>
+    public static RemovedForeignKey[] RemovedFor(DefinitionPlan plan, ObjectGraph objects, TableDescriptor parent) =>
     [
         .. KeysTo(parent, objects).Where(one => plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)) && !one.Key.IsTentative)
             .Select(static one => new RemovedForeignKey(one.Record.Id, one.Record.Spec.Name, one.Key)),
     ];
 
-    private static IEnumerable<Dependency> KeysTo(TableInfo parent, ObjectGraph objects) =>
+    private static IEnumerable<Dependency> KeysTo(TableDescriptor parent, ObjectGraph objects) =>
         objects.DependentsOf(ObjectId.Of(parent)).Where(static one => one.Dependent.Kind == ObjectKind.ForeignKey);
 
     // The keys to a table after the steps so far.
-    private static IEnumerable<(TableInfo Child, ForeignKeySpec Key)> ReferrersOf(TableSteps steps) =>
+    private static IEnumerable<(TableDescriptor Child, ForeignKeySpec Key)> ReferrersOf(TableSteps steps) =>
         KeysTo(steps.Before, steps.Table.Catalog.Objects)
             .Where(one => one.Record.Id != steps.Before.Id && !steps.Plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)))
             .Select(static one => (one.Record, one.Key))
             .Concat(steps.Table.Spec.ForeignKeys.Where(key => key.ReferencedTable == steps.Table.Name.Table)
                 .Select(key => (steps.Before, key)));
 
-    private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+    private static TableRef NameOf(TableDescriptor table) => new(table.Database, table.Spec.Name);
 
     private static void DropDependent(DefinitionPlan plan, Dependency dependency, string what, bool cascades)
     {
@@ -155,7 +156,7 @@ internal static class ForeignKeySteps
         }
     }
 
-    private static void Drop(DefinitionPlan plan, TableInfo child, ForeignKeySpec key)
+    private static void Drop(DefinitionPlan plan, TableDescriptor child, ForeignKeySpec key)
     {
         if (plan.DroppedKeys.Add((child.Id, key.Name)))
         {
@@ -164,7 +165,7 @@ internal static class ForeignKeySteps
         }
     }
 
-    private static DefinitionStep.Operation ValidationOf(TableInfo child, string name) => new(
+    private static DefinitionStep.Operation ValidationOf(TableDescriptor child, string name) => new(
         new ValidateForeignKey(NameOf(child), name),
         view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid) is true);
 }

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 internal static class ImplicitColumns
 {
     /// <summary>True for such a column. A restored table does not record its earlier region columns, so their names count too.</summary>
-    public static bool IsImplicit(TableInfo table, ColumnSpec column) => column.Hidden
+    public static bool IsImplicit(TableDescriptor table, ColumnSpec column) => column.Hidden
         && (HasGeneratedName(column) || (table.Spec.Locality as TableLocality.RegionalByRow)?.Column == column.Name
             || table.FormerLayouts.Any(layout => layout.RegionColumnId == table.ColumnIds[table.IndexOf(column.Name)]));
 

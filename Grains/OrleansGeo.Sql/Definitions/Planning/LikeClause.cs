@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>Copies the parts of another table into a new one. The new table gets implicit columns of its own.</summary>
 internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 {
-    private readonly TableInfo _source = SourceOf(table.Catalog, like.Table);
+    private readonly TableDescriptor _source = SourceOf(table.Catalog, like.Table);
 
     /// <inheritdoc cref="LikeSyntax.Position"/>
     public int Position => like.Position;
@@ -100,7 +100,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
         };
     }
 
-    private static TableInfo SourceOf(DefinitionCatalog catalog, TableSyntax name)
+    private static TableDescriptor SourceOf(DefinitionCatalog catalog, TableSyntax name)
     {
         if (catalog.IsView(name))
         {

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// one rewrite then makes them all.
 /// </summary>
 /// <param name="before">The table before the statement.</param>
-internal sealed class RewritePlanner(TableInfo before)
+internal sealed class RewritePlanner(TableDescriptor before)
 {
     private readonly Dictionary<string, ColumnOrigin> _origins = before.Spec.Columns.Index().ToDictionary(
         static one => one.Item.Name, static one => new ColumnOrigin(one.Index) { KeepsCounter = one.Item.Sequence is not null },

@@ -92,7 +92,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
 
     private void Drop(DropSchemaStatement drop)
     {
-        var (names, tables, sequences) = (new List<Identifier>(), new List<TableSyntax>(), new List<TableInfo>());
+        var (names, tables, sequences) = (new List<Identifier>(), new List<TableSyntax>(), new List<TableDescriptor>());
         foreach (var name in drop.Names.DistinctBy(static one => one.Text))
         {
             if (!Has(name))

@@ -64,7 +64,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     }
 
     /// <summary>Drops sequences. Call it after the steps that drop their owners.</summary>
-    public void Drop(IEnumerable<TableInfo> sequences, bool cascades)
+    public void Drop(IEnumerable<TableDescriptor> sequences, bool cascades)
     {
         var dropped = plan.Steps.Select(static step => (step.Request as SequenceChange.Drop)?.Planned.Id).ToHashSet();
         foreach (var sequence in sequences.Where(one => dropped.Add(one.Id)))
@@ -108,7 +108,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         SetOwner(name, create.Options.Owner);
     }
 
-    private void Alter(AlterSequenceStatement alter, TableInfo sequence)
+    private void Alter(AlterSequenceStatement alter, TableDescriptor sequence)
     {
         var name = sequence.Spec.Name;
         if (alter.NewName is { } next)
@@ -129,7 +129,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         SetOwner(name, alter.Options.Owner);
     }
 
-    private void SetSchema(TableInfo sequence, Identifier schema)
+    private void SetSchema(TableDescriptor sequence, Identifier schema)
     {
         var name = sequence.Spec.Name;
         if (catalog.Objects.OwnersOf(ObjectId.Of(sequence)).Any())
@@ -144,7 +144,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
     }
 
-    private void Rename(TableInfo sequence, string name, int offset)
+    private void Rename(TableDescriptor sequence, string name, int offset)
     {
         var planner = new AlterTablePlanner(StepsOf(sequence.Spec));
         if (catalog.IsTaken(name))
@@ -196,7 +196,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
     private void Drop(DropSequenceStatement drop)
     {
-        var sequences = new List<TableInfo>();
+        var sequences = new List<TableDescriptor>();
         foreach (var name in drop.Names)
         {
             if (catalog.FindSerial(name) is var (_, column))

@@ -19,7 +19,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     public DefinitionPlan Plan => plan;
 
     /// <summary>The table before the statement.</summary>
-    public TableInfo Before { get; } = table.Catalog.InfoOf(table.Spec.Name);
+    public TableDescriptor Before { get; } = table.Catalog.InfoOf(table.Spec.Name);
 
     public RewritePlanner Rewrite => field ??= new(Before);
 
@@ -63,7 +63,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     public DefinitionStep.OnTable StepOf(TableAlteration alteration) => new(new AlterTable(table.Name, alteration));
 
     /// <summary>Returns the step for a call, with a test of whether the table has its effect.</summary>
-    public DefinitionStep.Operation StepOf(StoreRequest<OperationInfo> call, Func<TableInfo, bool> isInEffect) =>
+    public DefinitionStep.Operation StepOf(StoreRequest<OperationInfo> call, Func<TableDescriptor, bool> isInEffect) =>
         new(call, view => view.TableOf(Before.Id) is { } now && isInEffect(now.Info));
 
     /// <summary>Adds only the step.</summary>
@@ -249,7 +249,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         table.Spec = TableComments.WithKeyName(table.Spec, name);
     }
 
-    private static IndexState? StateOf(TableInfo info, string index) =>
+    private static IndexState? StateOf(TableDescriptor info, string index) =>
         info.IndexStates.Where((_, i) => info.Spec.Indexes[i].Name == index).FirstOrDefault();
 
     /// <summary>Drops the indexes and checks of dropped columns now, if one of them has a name.</summary>

@@ -137,7 +137,7 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
 
     private async Task<SqlResult> MaintainAsync(MaintenanceStatement statement)
     {
-        var named = new List<TableInfo>();
+        var named = new List<TableDescriptor>();
         var done = await CheckAsync(FindTables, new([], []));
         var tables = statement.Tables.IsEmpty ? StoredSizes.TablesOf(core.View, request.Database) : named;
         foreach (var table in statement.Analyzes ? tables : [])

@@ -9,7 +9,7 @@ internal static class TablePrinter
     /// <summary>Returns the statement.</summary>
     /// <param name="table">The table.</param>
     /// <param name="omitsPublic">True to name the tables of public without their schema.</param>
-    public static string Print(TableInfo table, bool omitsPublic = true)
+    public static string Print(TableDescriptor table, bool omitsPublic = true)
     {
         var spec = table.Spec;
         string[] parts =

@@ -12,7 +12,7 @@ internal sealed class CatalogRoutines
     private readonly DatabaseObjects _objects;
     private readonly OrderedDictionary<(long Record, int Id), CatalogRoutine> _own = [];
 
-    public CatalogRoutines(DatabaseObjects objects, IEnumerable<TableInfo> records)
+    public CatalogRoutines(DatabaseObjects objects, IEnumerable<TableDescriptor> records)
     {
         (_objects, var oids) = (objects, new ObjectOids());
         foreach (var record in records)

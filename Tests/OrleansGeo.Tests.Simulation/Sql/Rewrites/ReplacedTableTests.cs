@@ -317,7 +317,7 @@ public sealed class ReplacedTableTests
         Ok(Execute(1, "UPDATE t SET n = n + 1"));
 
         Assert.Equal("2", Host.Query(1, "SELECT sum(n) FROM t").Text());
-        var table = Host.TableOf("t");
+        var table = Host.Cluster.View.FindTable(new(SqlHost.Database, "t"))!.Info;
         var later = TableSuccession.StillSearched(table.Earlier, table.Id, Now.AddMillis(2 * 3_600_000));
         Assert.Equal(TableSuccession.WithOutcomes(table).Take(4), TableSuccession.WithOutcomes(table with { Earlier = later }));
     }

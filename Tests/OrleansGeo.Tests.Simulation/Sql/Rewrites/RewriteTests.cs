@@ -20,7 +20,7 @@ public sealed class RewriteTests
 
     private ScenarioHost Host => _story.Host;
 
-    private TableInfo Table => Host.Cluster.View.FindTable(s_table)!.Info;
+    private TableDescriptor Table => Host.Cluster.View.FindTable(s_table)!.Info;
 
     [Fact]
     public void An_added_primary_key_is_the_key_of_REST()

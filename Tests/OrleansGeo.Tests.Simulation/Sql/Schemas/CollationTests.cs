@@ -137,7 +137,7 @@ public sealed class CollationTests
     public void An_index_with_keys_of_another_version_is_neither_read_nor_written()
     {
         Fill("");
-        var table = Host.TableOf("users");
+        var table = Host.Cluster.View.FindTable(new(SqlHost.Database, "users"))!.Info;
         var mail = table.Spec.Columns[1];
         mail = mail with { SqlType = mail.SqlType!.Replace("153.80", "153.14", StringComparison.Ordinal) };
         var older = table with { Spec = table.Spec with { Columns = table.Spec.Columns.SetItem(1, mail) } };

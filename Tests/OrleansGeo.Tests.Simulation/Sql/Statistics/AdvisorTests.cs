@@ -11,7 +11,7 @@ public sealed class AdvisorTests
 
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
     private static readonly DatabaseSpec s_database = new("d", "a", ["a", "b", "c"]);
-    private static readonly TableInfo s_table = new(
+    private static readonly TableDescriptor s_table = new(
         1, "d", new("t", [new("id", DatumType.Int64, Nullable: false), new("p", DatumType.Int64)], ["id"], new TableLocality.Regional()),
         [1, 2], 1, "a", SurvivalGoal.Zone);
 

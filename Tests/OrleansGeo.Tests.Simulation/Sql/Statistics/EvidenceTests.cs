@@ -137,7 +137,7 @@ public sealed class EvidenceTests
     private string NamesOf(ImmutableArray<long> ids) =>
         string.Concat(ids.Select(id => _host.NodeOf(new(Home)).System.TableOf(id)!.Info.Spec.Name).Order(StringComparer.Ordinal));
 
-    private TableInfo? TableOf(string name) => _host.NodeOf(new(Home)).System.FindTable(new(SqlHost.Database, name))?.Info;
+    private TableDescriptor? TableOf(string name) => _host.NodeOf(new(Home)).System.FindTable(new(SqlHost.Database, name))?.Info;
 
     private void Define(string sql)
     {

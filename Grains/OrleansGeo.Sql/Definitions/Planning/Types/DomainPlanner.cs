@@ -15,7 +15,7 @@ internal sealed class DomainPlanner(TypeSteps steps)
         steps.Create(create.Checks.Aggregate(domain, (before, check) => With(before, WithCheck(before, check))));
     }
 
-    public void Alter(TableInfo record, DomainType domain, TypeAction action)
+    public void Alter(TableDescriptor record, DomainType domain, TypeAction action)
     {
         var rules = action switch
         {

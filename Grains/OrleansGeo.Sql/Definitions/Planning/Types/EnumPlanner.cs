@@ -16,7 +16,7 @@ internal sealed class EnumPlanner(TypeSteps steps)
         steps.Create(new EnumType(identity, create.Labels));
     }
 
-    public void AddLabel(TableInfo record, EnumType type, TypeAction.AddLabel add)
+    public void AddLabel(TableDescriptor record, EnumType type, TypeAction.AddLabel add)
     {
         if (type.Labels.Contains(add.Label))
         {
@@ -28,7 +28,7 @@ internal sealed class EnumPlanner(TypeSteps steps)
         steps.Redefine(record, type.Insert(position, add.Label));
     }
 
-    public void RenameLabel(TableInfo record, EnumType type, TypeAction.RenameLabel rename)
+    public void RenameLabel(TableDescriptor record, EnumType type, TypeAction.RenameLabel rename)
     {
         var next = type.Rename(PositionOf(type, rename.Label), rename.Next);
 

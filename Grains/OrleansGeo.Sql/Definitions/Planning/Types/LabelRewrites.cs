@@ -7,9 +7,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Plans the work of RENAME VALUE on the users of an enum. Rows store labels, so each table is rewritten.</summary>
 internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to, TypeAction.RenameLabel rename)
 {
-    public void Add(TableInfo type)
+    public void Add(TableDescriptor type)
     {
-        var (found, seen) = (new List<TableInfo> { type }, new HashSet<long>());
+        var (found, seen) = (new List<TableDescriptor> { type }, new HashSet<long>());
         for (var i = 0; i < found.Count; i++)
         {
             var users = steps.Catalog.Objects.UsesOf(found[i].Identity).Select(static one => one.User);
@@ -38,7 +38,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
 
     private bool HasEnum(ColumnSpec column) => IsOfEnum(TypeRecords.Parse(column.SqlType));
 
-    private string? FindObstacle(TableInfo user)
+    private string? FindObstacle(TableDescriptor user)
     {
         var ids = user.ColumnIds.Where((_, i) => HasEnum(user.Spec.Columns[i])).ToHashSet();
         if (user.Spec.Kind == RecordKind.Type)
@@ -83,7 +83,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
         return new(literal, Identifiers.QuoteText(next));
     }
 
-    private void Redefine(TableInfo view, ViewSpec spec)
+    private void Redefine(TableDescriptor view, ViewSpec spec)
     {
         if (!MayBeIn(spec.Query))
         {
@@ -110,7 +110,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
     }
 
     // A rewrite replaces all steps of its plan, so each table gets its own.
-    private void Rewrite(TableInfo table)
+    private void Rewrite(TableDescriptor table)
     {
         var own = new TableSteps(new(steps.Catalog, table.Spec, steps.Context), new() { Offset = steps.Plan.Offset });
         foreach (var (position, column) in own.Table.Spec.Columns.Index().Where(one => HasEnum(one.Item)))

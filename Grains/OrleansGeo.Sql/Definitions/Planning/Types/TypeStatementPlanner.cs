@@ -41,7 +41,7 @@ internal sealed class TypeStatementPlanner(TypeSteps steps)
         }
     }
 
-    private void Alter(TableInfo record, AlterTypeStatement alter)
+    private void Alter(TableDescriptor record, AlterTypeStatement alter)
     {
         var name = record.Spec.Name;
         switch (alter.Action, TypeRecords.Of(record))

@@ -20,7 +20,7 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
 
     /// <summary>Returns the record of the enum or domain that a name means, or null.</summary>
     /// <exception cref="SqlException">It means another type.</exception>
-    public static TableInfo? Find(DefinitionCatalog catalog, TableSyntax name, bool needsDomain)
+    public static TableDescriptor? Find(DefinitionCatalog catalog, TableSyntax name, bool needsDomain)
     {
         var record = catalog.Path.For(name.Schema?.Text).Select(schema => QualifiedNames.Join(schema, name.Name.Text))
             .Where(catalog.HasTable).Select(catalog.InfoOf).FirstOrDefault(static one => !SequenceObjects.Is(one.Spec));
@@ -65,10 +65,10 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
         plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)));
     }
 
-    public void Redefine(TableInfo record, DefinedType next) =>
+    public void Redefine(TableDescriptor record, DefinedType next) =>
         plan.Add(new DefinitionStep.OnDefinition(new(record, TypeRecords.With(record.Spec, Limited(next))), "changeType"));
 
-    public void Rename(TableInfo record, string name) =>
+    public void Rename(TableDescriptor record, string name) =>
         new AlterTablePlanner(new(new(catalog, record.Spec, context), plan)).Rename(FreeName(name));
 
     private string FreeName(string stored)

@@ -1,4 +1,4 @@
-namespace OrleansGeo;
+namespace OrleansGeo.Protocol;
 
 /// <summary>Marks the record of a table that an open transaction changes. No other request can change it. See docs/adr/0052.</summary>
 /// <param name="Draft">The id of the transaction's draft.</param>
@@ -13,7 +13,7 @@ internal sealed record TableHold(string Draft)
     public ImmutableArray<long> Indexes { get; init; } = [];
 
     /// <summary>The definition that the table gets if the rows of the transaction commit; null until the draft is announced.</summary>
-    public TableInfo? Next { get; init; }
+    public TableDescriptor? Next { get; init; }
 
     /// <summary>True if other requests cannot read or write the table, or soon will not.</summary>
     public bool IsClosed => Fence > 0;

@@ -1,25 +1,25 @@
 using System.Runtime.CompilerServices;
 
-namespace OrleansGeo.Wire;
+namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The stored form of tables and databases, which is generated from their declarations. This file has only what
 /// makes equal definitions equal, and what a reader may rely on. See docs/adr/0056.
 /// </summary>
-[Descriptors(typeof(TableInfo), typeof(DatabaseSpec))]
+[Descriptors(typeof(TableDescriptor), typeof(DatabaseSpec))]
 internal static partial class DescriptorCodec
 {
     public static void Write(CodecWriter writer, DatabaseSpec database) => WriteFields(writer, database);
 
     public static DatabaseSpec ReadDatabaseSpec(ref CodecReader reader) => ReadDatabaseSpecFields(ref reader);
 
-    public static void Write(CodecWriter writer, TableInfo table) => WriteFields(writer, WithExpiryColumn(table));
+    public static void Write(CodecWriter writer, TableDescriptor table) => WriteFields(writer, WithExpiryColumn(table));
 
-    public static TableInfo ReadTableInfo(ref CodecReader reader)
+    public static TableDescriptor ReadTableDescriptor(ref CodecReader reader)
     {
         // A table contains its earlier states.
         CodecException.ThrowIf(!RuntimeHelpers.TryEnsureSufficientExecutionStack(), "a table record has too many levels");
-        var table = ReadTableInfoFields(ref reader);
+        var table = ReadTableDescriptorFields(ref reader);
         var isWhole = table.ColumnIds.Length == table.Spec.Columns.Length && table.IndexStates.Length == table.Spec.Indexes.Length
             && (table.Spec.Expiry?.Column is null || table.ExpiryPosition() >= 0);
         CodecException.ThrowIf(!isWhole, "the columns or indexes of a table record do not fit their ids");
@@ -32,7 +32,7 @@ internal static partial class DescriptorCodec
     private static ColumnSpec ReadColumnSpec(ref CodecReader reader) => ReadColumnSpecFields(ref reader);
 
     // The name of the column follows from its id, so no rename has to change it.
-    private static TableInfo WithExpiryColumn(TableInfo table)
+    private static TableDescriptor WithExpiryColumn(TableDescriptor table)
     {
         if (table.Spec.Expiry is not { Column: not null } expiry)
         {

@@ -1,4 +1,4 @@
-namespace OrleansGeo;
+namespace OrleansGeo.Protocol;
 
 /// <summary>Marks the record of a table that has replaced another one. For users, both are the same table. See docs/adr/0053.</summary>
 /// <param name="Identity">The id of the first table of the line.</param>
