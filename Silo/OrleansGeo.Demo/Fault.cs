@@ -30,20 +30,19 @@ internal abstract record Fault
     /// <summary>A node's wall clock jumps.</summary>
     public sealed record Clock(DemoNode Node, TimeSpan By) : Fault;
 
-    /// <summary>Parses a fault. Returns null and an error if the body is invalid.</summary>
-    public static Fault? Read(JsonElement body, DemoCluster cluster, out GeoError? error)
+    /// <summary>Reads a fault. Errors are recorded in the members.</summary>
+    public static Fault Read(JsonMembers members, DemoCluster cluster)
     {
-        var members = new JsonMembers(body);
         var faults = s_kinds.Select(kind => members.Object(kind.Kind, inner => kind.Read(inner, cluster))).OfType<Fault>().ToList();
-        if (members.Error is null && faults.Count != 1)
+        if (faults is [var fault])
         {
-            members.Refuse(members.Finish() ?? Refusal.Wrong(
-                "body", "one-fault",
-                $"The body must have exactly one of these faults: {string.Join(", ", s_kinds.Select(kind => kind.Kind))}."));
+            return fault;
         }
 
-        error = members.Finish();
-        return error is null ? faults[0] : null;
+        members.Refuse(members.Finish() ?? Refusal.Wrong(
+            "body", "one-fault",
+            $"The body must have exactly one of these faults: {string.Join(", ", s_kinds.Select(kind => kind.Kind))}."));
+        return new Crash([]);
     }
 
     // After an error a reader returns any fault, which is not used.
@@ -120,24 +119,11 @@ internal abstract record Fault
 
     private static TimeSpan ReadMs(JsonMembers members, string member, long least, long most)
     {
-        if (members.Element(member, required: true) is not { } element)
+        if (members.Element(member) is { ValueKind: not JsonValueKind.Number } other)
         {
-            return TimeSpan.Zero;
+            members.Refuse(JsonMembers.WrongType(members.PathOf(member), "a whole number", other));
         }
 
-        if (element.ValueKind != JsonValueKind.Number)
-        {
-            members.Refuse(JsonMembers.WrongType(members.PathOf(member), "a whole number", element));
-        }
-        else if (!element.TryGetInt64(out var value) || value < least || value > most)
-        {
-            members.Refuse(member, "out-of-range", $"must be a whole number between {least} and {most}.");
-        }
-        else
-        {
-            return TimeSpan.FromMilliseconds(value);
-        }
-
-        return TimeSpan.Zero;
+        return TimeSpan.FromMilliseconds(members.Number(member, least, most, "out-of-range", required: true) ?? 0);
     }
 }

@@ -198,24 +198,13 @@ internal sealed class FaultInjector(DemoCluster cluster)
         }
     }
 
-    private async Task<IResult> PostAsync(HttpContext http)
+    private Task<IResult> PostAsync(HttpContext http) => JsonBody.ExecuteAsync(http, members => Fault.Read(members, cluster), async fault =>
     {
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return body.Problem;
-        }
-
-        if (Fault.Read(body.Root, cluster, out var error) is not { } fault)
-        {
-            return new GeoProblem(error!);
-        }
-
         // A node that crashes itself through its own port still sends the reply. Then the connection closes too.
         http.Response.Headers.Connection = fault is Fault.Crash ? "close" : default;
         await ApplyAsync(fault, http.Connection.Id);
         return new FaultsResult(this);
-    }
+    });
 
     private async Task<IResult> DeleteAsync()
     {

@@ -4,7 +4,7 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
 
-/// <summary>Reads changes of columns and names from JSON.</summary>
+/// <summary>Reads changes of columns from JSON.</summary>
 internal static class AlterationReader
 {
     private static readonly string[] s_changes = ["name", "type", "sqlType", "nullable", "default", "defaultExpression", "sequence"];
@@ -40,13 +40,5 @@ internal static class AlterationReader
             : nullable is true ? new TableAlteration.AllowNull(column)
             : members.IsGiven("sequence") ? new TableAlteration.SetSequence(column, sequence)
             : new TableAlteration.SetDefault(column, value ?? Datum.Null, function);
-    }
-
-    /// <summary>Reads a new name of a table; null if the body has none.</summary>
-    public static string? TableName(JsonMembers members, bool required)
-    {
-        var name = members.Text("name", required);
-        members.Refuse(SpecReader.WrongName(name, "name", NameKind.Table));
-        return name;
     }
 }

@@ -9,7 +9,7 @@ internal static class BackupReader
     public static BackupSpec Backup(string location, JsonMembers members) =>
         new(new(location, members.RequiredText("name")), Source(members))
         {
-            At = Moment(members),
+            At = members.Timestamp("at"),
             Base = members.Text("base"),
         };
 
@@ -24,7 +24,7 @@ internal static class BackupReader
         return spec;
     }
 
-    public static (string Name, HlcTimestamp? At) Copy(JsonMembers members) => (members.RequiredText("name"), Moment(members));
+    public static (string Name, HlcTimestamp? At) Copy(JsonMembers members) => (members.RequiredText("name"), members.Timestamp("at"));
 
     public static BackupSchedule Schedule(string name, JsonMembers members) => new(
         name, members.RequiredText("cron"), members.RequiredText("location"), Source(members),
@@ -42,30 +42,8 @@ internal static class BackupReader
     private static void RefuseNoTables(JsonMembers members, bool isEmpty) => members.Refuse(
         isEmpty && members.Has("tables") ? Refusal.Wrong("tables", "empty-list", "'tables' is empty; leave it out for all tables.") : null);
 
-    private static HlcTimestamp? Moment(JsonMembers members)
-    {
-        if (members.Text("at") is not { } text)
-        {
-            return null;
-        }
-
-        members.Refuse(ConsistencyHeader.TryTimestamp(text, out var at) ? null : Refusal.Wrong(
-            "at", "bad-timestamp", $"'at' must be a version or an RFC 3339 time, not {DatumText.Quote(text)}."));
-        return at;
-    }
-
-    private static int? Number(JsonMembers members, string name, bool required)
-    {
-        if (members.Element(name, required) is not { } value)
-        {
-            return null;
-        }
-
-        var number = 0;
-        members.Refuse(value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out number)
-            ? null : Refusal.Wrong(name, "wrong-type", $"'{name}' must be a whole number."));
-        return number;
-    }
+    private static int? Number(JsonMembers members, string name, bool required) =>
+        (int?)members.Number(name, int.MinValue, int.MaxValue, "wrong-type", "must be a whole number.", required);
 
     private static ImmutableSortedDictionary<string, string> Names(JsonMembers members, string name) =>
         ImmutableSortedDictionary<string, string>.Empty.SetItems(members.Object(name, static pairs => pairs.AllTexts()) ?? []);

@@ -7,29 +7,16 @@ namespace OrleansGeo.Api.Requests;
 internal static class ConstraintReader
 {
     /// <summary>Reads a check.</summary>
-    public static CheckSpec Check(JsonMembers members)
-    {
-        var name = members.RequiredText("name");
-        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), NameKind.Member));
-        return new(name, members.RequiredText("expression"));
-    }
+    public static CheckSpec Check(JsonMembers members) => new(SpecReader.MemberName(members), members.RequiredText("expression"));
 
     /// <summary>Reads a foreign key.</summary>
-    public static ForeignKeySpec ForeignKey(JsonMembers members)
+    public static ForeignKeySpec ForeignKey(JsonMembers members) => new(
+        SpecReader.MemberName(members), members.Texts("columns", required: true), members.RequiredText("referencedTable"),
+        members.Texts("referencedColumns"), members.Choice("onDelete", ForeignKeyBody.Actions) ?? ForeignKeyAction.NoAction,
+        members.Choice("onUpdate", ForeignKeyBody.Actions) ?? ForeignKeyAction.NoAction)
     {
-        var name = members.RequiredText("name");
-        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), NameKind.Member));
-        return new(
-            name,
-            members.Texts("columns", required: true),
-            members.RequiredText("referencedTable"),
-            members.Texts("referencedColumns"),
-            members.Choice("onDelete", ForeignKeyBody.Actions) ?? ForeignKeyAction.NoAction,
-            members.Choice("onUpdate", ForeignKeyBody.Actions) ?? ForeignKeyAction.NoAction)
-        {
-            Valid = members.Flag("valid") ?? true,
-        };
-    }
+        Valid = members.Flag("valid") ?? true,
+    };
 
     /// <summary>Reads a sequence.</summary>
     public static ColumnSequence Sequence(JsonMembers members) => new(
@@ -39,19 +26,6 @@ internal static class ConstraintReader
     /// <summary>Reads the number that a sequence must pass.</summary>
     public static long PassedNumber(JsonMembers members) => Number(members, "past", required: true) ?? 0;
 
-    private static long? Number(JsonMembers members, string name, bool required = false)
-    {
-        if (members.Element(name, required) is not { } given)
-        {
-            return null;
-        }
-
-        if (given.ValueKind == JsonValueKind.Number && given.TryGetInt64(out var number))
-        {
-            return number;
-        }
-
-        members.Refuse(name, "bad-sequence", "must be a whole number of 64 bits.");
-        return null;
-    }
+    private static long? Number(JsonMembers members, string name, bool required = false) =>
+        members.Number(name, long.MinValue, long.MaxValue, "bad-sequence", "must be a whole number of 64 bits.", required);
 }

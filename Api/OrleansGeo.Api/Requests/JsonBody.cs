@@ -43,9 +43,10 @@ internal sealed class JsonBody(JsonDocument? document, GeoProblem? problem = nul
 
     /// <summary>Reads the members of a body without rows, and executes the request if they are valid.</summary>
     public static async Task<IResult> ExecuteAsync<T>(
-        HttpContext http, Func<JsonMembers, T> read, Func<T, Task<IResult>> execute, bool allowEmpty = false, bool allowPatch = false)
+        HttpContext http, Func<JsonMembers, T> read, Func<T, Task<IResult>> execute, bool allowEmpty = false, bool allowPatch = false,
+        long bytesMax = SpecBytesMax)
     {
-        using var body = await ReadAsync(http, SpecBytesMax, allowEmpty, allowPatch);
+        using var body = await ReadAsync(http, bytesMax, allowEmpty, allowPatch);
         if (!body.IsOk)
         {
             return body.Problem;

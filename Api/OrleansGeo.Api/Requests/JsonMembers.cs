@@ -127,6 +127,47 @@ internal sealed class JsonMembers
     /// <summary>Returns a text member that must be given; empty after an error.</summary>
     public string RequiredText(string name) => Text(name, required: true) ?? "";
 
+    /// <summary>Returns a member that must be a valid name of an object; null if it is missing or null.</summary>
+    public string? Name(string name, NameKind kind, bool required = false)
+    {
+        var text = Text(name, required);
+        Refuse(SpecReader.WrongName(text, PathOf(name), kind));
+        return text;
+    }
+
+    /// <summary>Returns a member that must be a whole number in a range; null if it is missing, null or invalid.</summary>
+    public long? Number(string name, long min, long max, string code, string? fault = null, bool required = false)
+    {
+        if (Element(name, required) is not { } given)
+        {
+            return null;
+        }
+
+        if (given.ValueKind == JsonValueKind.Number && given.TryGetInt64(out var number) && number >= min && number <= max)
+        {
+            return number;
+        }
+
+        Refuse(name, code, fault ?? $"must be a whole number between {min} and {max}.");
+        return null;
+    }
+
+    /// <summary>Returns a member that must be a version or an RFC 3339 time; null if it is missing or null.</summary>
+    public HlcTimestamp? Timestamp(string name)
+    {
+        if (Text(name) is not { } text)
+        {
+            return null;
+        }
+
+        if (!ConsistencyHeader.TryTimestamp(text, out var timestamp))
+        {
+            Refuse(name, "bad-timestamp", $"must be a version or an RFC 3339 time, not {DatumText.Quote(text)}.");
+        }
+
+        return timestamp;
+    }
+
     /// <summary>Reads a member that is an object; null if it is missing or null.</summary>
     public T? Object<T>(string name, Func<JsonMembers, T> read)
         where T : class => Element(name) is { } value ? ReadObject(value, PathOf(name), read) : null;
@@ -182,27 +223,32 @@ internal sealed class JsonMembers
         return null;
     }
 
-    /// <summary>Returns the elements of an array with their paths. Returns an empty list if it is missing or too long.</summary>
-    public IReadOnlyList<(JsonElement Value, string Path)> Items(string name, bool required = false, int countMax = int.MaxValue)
+    /// <summary>
+    /// Returns the elements of an array with their paths; none if it is missing or too long. A path is created only when its element is
+    /// read, so an array with millions of elements is rejected at little cost.
+    /// </summary>
+    public IEnumerable<(JsonElement Value, string Path)> Items(
+        string name, bool required = false, int countMax = int.MaxValue, Func<GeoError>? tooMany = null)
     {
         if (Element(name, required) is not { } list)
         {
             return [];
         }
 
+        var path = PathOf(name);
         if (list.ValueKind != JsonValueKind.Array)
         {
-            Refuse(WrongType(PathOf(name), "a list", list));
+            Refuse(WrongType(path, "a list", list));
             return [];
         }
 
         if (list.GetArrayLength() > countMax)
         {
-            Refuse(name, "too-many-items", $"has more than {countMax} items.");
+            Refuse(tooMany?.Invoke() ?? Refusal.Wrong(path, "too-many-items", $"'{path}' has more than {countMax} items."));
             return [];
         }
 
-        return new JsonItems(list, PathOf(name));
+        return list.EnumerateArray().Select((value, index) => (value, $"{path}[{index}]"));
     }
 
     /// <summary>Returns a list of names.</summary>

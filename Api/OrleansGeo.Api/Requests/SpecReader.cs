@@ -39,8 +39,8 @@ internal static partial class SpecReader
         members.Refuse(WrongName(name, "name", NameKind.Table));
         var specs = members.Objects(columns, column => Column(column, primaryKey));
         var locality = LocalityReader.Read(members, specs) ?? new TableLocality.Regional();
-        var expiry = members.Object("expiry", ExpiryReader.Read);
-        var kept = members.Object("keepVersions", KeepVersionsReader.Read)?.Time;
+        var expiry = members.Object("expiry", Expiry);
+        var kept = members.Object("keepVersions", KeepVersions)?.Time;
         return new(name, specs, primaryKey, locality, survive)
         {
             Failover = failover,
@@ -66,32 +66,41 @@ internal static partial class SpecReader
     }
 
     /// <summary>Reads an index.</summary>
-    public static IndexSpec Index(JsonMembers members)
-    {
-        var name = members.RequiredText("name");
-        members.Refuse(WrongName(name, members.PathOf("name"), NameKind.Member));
-        return new(name, members.Texts("columns", required: true), members.Flag("unique") ?? false)
+    public static IndexSpec Index(JsonMembers members) =>
+        new(MemberName(members), members.Texts("columns", required: true), members.Flag("unique") ?? false)
         {
             Storing = members.Texts("storing"),
         };
-    }
 
-    /// <summary>Returns an error if a name is invalid. Returns null if it is valid or missing; the caller reports a missing name.</summary>
-    public static GeoError? WrongName(string? name, string path, NameKind kind)
+    /// <summary>Reads the expiry of a table. The store checks the column.</summary>
+    public static TableExpiry Expiry(JsonMembers members) => new(
+        members.Text("column"),
+        TimeSpan.FromSeconds(members.Number("afterSeconds", 0, (long)TableExpiry.AfterMax.TotalSeconds, "bad-expiry") ?? 0));
+
+    /// <summary>Reads how long a table keeps old versions. The store checks the limits.</summary>
+    public static TableAlteration.KeepVersions KeepVersions(JsonMembers members)
     {
-        if (name is null)
+        if (members.Element("seconds") is { ValueKind: JsonValueKind.Number } given && given.TryGetInt32(out var seconds))
         {
-            return null;
+            return new(TimeSpan.FromSeconds(seconds));
         }
 
-        return ObjectNames.IsValid(name, kind) ? null : Refusal.Wrong(
-            path, "bad-name", $"'{path}' must have {ObjectNames.FormOf(kind)}; it is {DatumText.Quote(name)}.");
+        var (min, max) = ((long)GeoLimits.KeepVersionsMin.TotalSeconds, (long)GeoLimits.KeepVersionsMax.TotalSeconds);
+        members.Refuse("seconds", "bad-keep-versions", $"must be a whole number between {min} and {max}.");
+        return new(Time: null);
     }
+
+    /// <summary>Reads the name of a new column, index or constraint; empty after an error.</summary>
+    public static string MemberName(JsonMembers members) => members.Name("name", NameKind.Member, required: true) ?? "";
+
+    /// <summary>Returns an error if a name is invalid. Returns null if it is valid or missing; the caller reports a missing name.</summary>
+    public static GeoError? WrongName(string? name, string path, NameKind kind) => name is null || ObjectNames.IsValid(name, kind)
+        ? null
+        : Refusal.Wrong(path, "bad-name", $"'{path}' must have {ObjectNames.FormOf(kind)}; it is {DatumText.Quote(name)}.");
 
     private static ColumnSpec Column(JsonMembers members, ImmutableArray<string> primaryKey)
     {
-        var name = members.RequiredText("name");
-        members.Refuse(WrongName(name, members.PathOf("name"), NameKind.Member));
+        var name = MemberName(members);
         members.Element("type", required: true);
         var type = members.Choice("type", SchemaWords.Types) ?? DatumType.None;
         var isKey = primaryKey.Contains(name, StringComparer.Ordinal);

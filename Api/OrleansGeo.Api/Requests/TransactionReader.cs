@@ -32,6 +32,9 @@ internal sealed class TransactionReader
         ("is not null", ScanOperator.IsNotNull),
     ];
 
+    private static readonly (string Word, TransactionIsolation Value)[] s_isolations =
+        [("serializable", TransactionIsolation.Serializable), ("strict", TransactionIsolation.Strict)];
+
     private readonly JsonMembers _body;
     private readonly TransactionIsolation _isolation;
     private readonly List<Step> _reads;
@@ -42,7 +45,7 @@ internal sealed class TransactionReader
     public TransactionReader(JsonMembers body, TransactionParts parts = TransactionParts.All)
     {
         _body = body;
-        _isolation = parts.HasFlag(TransactionParts.Terms) ? OpenTransactionReader.Isolation(_body) : TransactionIsolation.Serializable;
+        _isolation = parts.HasFlag(TransactionParts.Terms) ? ReadIsolation(_body) : TransactionIsolation.Serializable;
         _reads = parts.HasFlag(TransactionParts.Reads) ? Steps("reads") : [];
         _conditions = parts.HasFlag(TransactionParts.Terms) ? Steps("conditions") : [];
         _writes = parts.HasFlag(TransactionParts.Writes) ? Steps("writes") : [];
@@ -54,6 +57,13 @@ internal sealed class TransactionReader
 
     /// <summary>True if the transaction writes.</summary>
     public bool Writes => _writes.Count > 0;
+
+    /// <summary>Reads the options of a new open transaction.</summary>
+    public static TransactionBegin Begin(JsonMembers members) => new(
+        ReadIsolation(members), members.Flag("readOnly") ?? false, members.Timestamp("asOf"),
+        members.Number("idleTimeoutMs", 1, (long)GeoLimits.IdleTimeoutMax.TotalMilliseconds, "bad-idle-timeout") is { } ms
+            ? TimeSpan.FromMilliseconds(ms)
+            : null);
 
     /// <summary>Returns each table once, with the path where it is named first.</summary>
     public IEnumerable<(string Table, string Path)> Tables() =>
@@ -72,24 +82,16 @@ internal sealed class TransactionReader
         return error is null ? new(_isolation, reads, conditions, writes) : null;
     }
 
+    private static TransactionIsolation ReadIsolation(JsonMembers members) =>
+        members.Choice("isolation", s_isolations) ?? TransactionIsolation.Serializable;
+
     private List<Step> Steps(string name)
     {
-        var items = _body.Items(name);
-        if (items.Count > GeoLimits.TransactionStepsMax)
+        var items = _body.Items(name, countMax: GeoLimits.TransactionStepsMax, tooMany: () =>
+            new(GeoErrorKind.TooLarge, "too-many-steps", $"A transaction has at most {GeoLimits.TransactionStepsMax} {name}.", name));
+        var steps = new List<Step>();
+        foreach (var (item, path) in items.TakeWhile(_ => _body.Error is null))
         {
-            _body.Refuse(new(
-                GeoErrorKind.TooLarge, "too-many-steps", $"A transaction has at most {GeoLimits.TransactionStepsMax} {name}.", name));
-            return [];
-        }
-
-        var steps = new List<Step>(items.Count);
-        foreach (var (item, path) in items)
-        {
-            if (_body.Error is not null)
-            {
-                break;
-            }
-
             var members = new JsonMembers(item, path);
             steps.Add(new(members, members.RequiredText("table")));
             _body.Refuse(members.Error);
@@ -101,13 +103,8 @@ internal sealed class TransactionReader
     private ImmutableArray<T> ReadAll<T>(List<Step> steps, IReadOnlyDictionary<string, TableInfo> tables, Func<Step, TableInfo, T> read)
     {
         var all = ImmutableArray.CreateBuilder<T>(steps.Count);
-        foreach (var step in steps)
+        foreach (var step in steps.TakeWhile(_ => _body.Error is null))
         {
-            if (_body.Error is not null)
-            {
-                break;
-            }
-
             all.Add(read(step, tables[step.Table]));
             _body.Refuse(step.Members.Finish());
         }

@@ -81,7 +81,7 @@ internal static class AlterationEndpoints
         AlterAsync(new(db, table), new TableAlteration.DropForeignKey(name), http, store);
 
     private static Task<IResult> SetKeepVersions(string db, string table, HttpContext http, IGeoStore store) =>
-        JsonBody.ExecuteAsync(http, KeepVersionsReader.Read, keep => AlterAsync(new(db, table), keep, http, store));
+        JsonBody.ExecuteAsync(http, SpecReader.KeepVersions, keep => AlterAsync(new(db, table), keep, http, store));
 
     private static Task<IResult> ResetKeepVersions(string db, string table, HttpContext http, IGeoStore store) =>
         AlterAsync(new(db, table), new TableAlteration.KeepVersions(Time: null), http, store);
@@ -136,7 +136,7 @@ internal static class AlterationEndpoints
         AlterAsync(new(db, table), new TableAlteration.DropFormerName(name), http, store);
 
     private static Task<IResult> Rename(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
-        http, static members => AlterationReader.TableName(members, required: true),
+        http, static members => members.Name("name", NameKind.Table, required: true),
         name => AlterAsync(new(db, table), new TableAlteration.Rename(name!), http, store));
 
     private static async Task<IResult> AlterAsync(TableRef table, TableAlteration alteration, HttpContext http, IGeoStore store) =>

@@ -68,33 +68,15 @@ internal static class BatchEndpoints
     /// <summary>Reads the writes of a batch. Errors are recorded on the members.</summary>
     internal static ImmutableArray<RowWrite> ReadWrites(JsonMembers members, TableInfo table)
     {
-        var items = members.Items("writes", required: true);
-        if (items.Count > GeoLimits.BatchWritesMax)
-        {
-            members.Refuse(
-                new(GeoErrorKind.TooLarge, "too-many-writes", $"A batch has at most {GeoLimits.BatchWritesMax} writes.", "writes"));
-            return [];
-        }
-
-        if (items.Count == 0)
+        var items = members.Items("writes", required: true, GeoLimits.BatchWritesMax, static () =>
+            new(GeoErrorKind.TooLarge, "too-many-writes", $"A batch has at most {GeoLimits.BatchWritesMax} writes.", "writes"));
+        var writes = members.Objects(items, write => WriteReader.Read(write, table));
+        if (writes.IsEmpty)
         {
             members.Refuse("writes", "empty-list", "is empty.");
         }
 
-        var writes = ImmutableArray.CreateBuilder<RowWrite>(items.Count);
-        foreach (var (item, path) in items)
-        {
-            if (members.Error is not null)
-            {
-                break;
-            }
-
-            var write = new JsonMembers(item, path);
-            writes.Add(WriteReader.Read(write, table));
-            members.Refuse(write.Finish());
-        }
-
-        return writes.DrainToImmutable();
+        return writes;
     }
 }
 

@@ -31,17 +31,10 @@ internal static class DroppedDatabaseEndpoints
         Answer.Of(await store.ListDroppedDatabasesAsync(http.Options(), http.RequestAborted), DroppedDatabasesView.Of);
 
     private static Task<IResult> Undrop(string db, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
-        http, ReadName,
+        http, static members => members.Name("name", NameKind.Database),
         async name => Answer.Of(await store.UndropDatabaseAsync(db, name, http.Options(), http.RequestAborted), DatabaseView.Of),
         allowEmpty: true);
 
     private static async Task<IResult> Purge(string db, HttpContext http, IGeoStore store) =>
         Answer.Done(await store.PurgeDatabaseAsync(db, http.Options(), http.RequestAborted));
-
-    private static string? ReadName(JsonMembers members)
-    {
-        var name = members.Text("name", required: false);
-        members.Refuse(SpecReader.WrongName(name, "name", NameKind.Database));
-        return name;
-    }
 }

@@ -30,7 +30,7 @@ internal static class DroppedTableEndpoints
         Answer.Of(await store.ListDroppedTablesAsync(db, http.Options(), http.RequestAborted), DroppedTablesView.Of);
 
     private static Task<IResult> Undrop(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
-        http, static members => AlterationReader.TableName(members, required: false),
+        http, static members => members.Name("name", NameKind.Table),
         async name => Answer.Of(
             await store.UndropTableWithReportAsync(new(db, table), name, http.Options(), http.RequestAborted), UndroppedKeyView.TableOf),
         allowEmpty: true);

@@ -35,7 +35,7 @@ internal static class ExpiryEndpoints
         Answer.Of(await store.GetExpiryAsync(new(db, table), http.Options(), http.RequestAborted), ExpiryView.Of);
 
     private static Task<IResult> Set(string db, string table, HttpContext http, IGeoStore store) =>
-        JsonBody.ExecuteAsync(http, ExpiryReader.Read, async expiry =>
+        JsonBody.ExecuteAsync(http, SpecReader.Expiry, async expiry =>
             Answer.Of(await store.SetExpiryAsync(new(db, table), expiry, http.Options(), http.RequestAborted), ExpiryView.Of));
 
     private static async Task<IResult> Remove(string db, string table, HttpContext http, IGeoStore store) =>

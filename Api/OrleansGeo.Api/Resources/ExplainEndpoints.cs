@@ -120,7 +120,7 @@ internal static class ExplainEndpoints
     {
         var isOne = !members.Has("keys");
         var lists = isOne && members.Element("key", required: true) is { } only ? [(only, "key")] : members.Items("keys");
-        var keys = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>(lists.Count);
+        var keys = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>();
         foreach (var (list, path) in lists)
         {
             members.Refuse(RowJson.ReadKey(list, table, path, whole: true, out var key));

@@ -58,7 +58,7 @@ internal static class OpenTransactionEndpoints
     }
 
     private static Task<IResult> Begin(string db, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
-        http, OpenTransactionReader.Begin,
+        http, TransactionReader.Begin,
         async begin => Answer.Of(
             await store.BeginTransactionAsync(db, WithCaller(begin, http), http.Options(), http.RequestAborted),
             static begun => new TransactionBegunView(begun.Id, begun.Node, (long)begun.IdleTimeout.TotalMilliseconds),

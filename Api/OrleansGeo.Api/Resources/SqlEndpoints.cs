@@ -17,21 +17,12 @@ internal static class SqlEndpoints
             .Describe("executeSql", "Executes statements of SQL. Queries and writes together are one transaction", RequestShape.ReadOrWrite)
             .Needs(EndpointRight.Read).Accepts<SqlBody>("application/json").Produces<SqlView>();
 
-    private static async Task<IResult> Execute(string db, HttpContext http, IGeoStore store)
+    private static Task<IResult> Execute(string db, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
+        http, static members => (Sql: SqlReader.Read(members), Application: SqlReader.ReadApplication(members)),
+        body => ExecuteAsync(db, body.Sql, body.Application, http, store), bytesMax: JsonBody.BatchBytesMax);
+
+    private static async Task<IResult> ExecuteAsync(string db, SqlText sql, string? application, HttpContext http, IGeoStore store)
     {
-        using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
-        if (!body.IsOk)
-        {
-            return body.Problem;
-        }
-
-        var members = new JsonMembers(body.Root);
-        var (sql, application) = (SqlReader.Read(members), SqlReader.ReadApplication(members));
-        if (members.Finish() is { } error)
-        {
-            return new GeoProblem(error);
-        }
-
         var rights = Credential.Of(http)?.SqlRightsIn(db) ?? SqlRights.All;
         var quota = OpenTransactionEndpoints.WithCaller(new(), http);
         var options = sql.MayChangeSchema ? http.PatientOptions() : http.Options();
