@@ -12,9 +12,7 @@ internal static class FileSteps
     private static readonly TimeSpan s_attemptMax = TimeSpan.FromSeconds(30);
 
     /// <summary>Returns the time for a step.</summary>
-    public static TimeSpan LimitOf(HttpContext http) => http.Request.Headers.ContainsKey("Geo-Timeout-Ms")
-        ? GeoRequest.Of(http).Options.Timeout
-        : TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax);
+    public static TimeSpan LimitOf(HttpContext http) => http.PatientOptions().Timeout;
 
     /// <summary>Runs a step. A write must have an idempotency key, and a batch gives the errors of its writes.</summary>
     public static Task<GeoResult<T>> RunAsync<T>(

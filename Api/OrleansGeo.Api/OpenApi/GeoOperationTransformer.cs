@@ -57,18 +57,6 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["table"] = "Return only the ranges of this table, given as db.table.",
     };
 
-    // The values that query parameters accept, where they are not any text.
-    private static readonly Dictionary<string, Func<OpenApiSchema>> s_values = new(StringComparer.Ordinal)
-    {
-        ["limit"] = static () => Number(GeoLimits.PageRowsMax, ScanEndpoints.LimitDefault),
-        ["all"] = static () => Words("false", "true"),
-        ["order"] = static () => Words("asc", "desc"),
-        ["before"] = static () => Words("false", "true"),
-        ["force"] = static () => Words("false", "true"),
-        ["cascade"] = static () => Words("false", "true"),
-        ["empty"] = static () => Words("false", "true"),
-    };
-
     private static readonly (string Name, string Description)[] s_answerHeaders =
     [
         ("Geo-Effective-Consistency", "The consistency that the response has."),
@@ -161,7 +149,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             var key = s_query.ContainsKey($"{operation.OperationId} {name}") ? $"{operation.OperationId} {name}" : name;
             operation.Parameters.Add(own.FirstOrDefault(option => option.Name == name) is { } option
                 ? Parameter(option)
-                : Parameter(name, ParameterLocation.Query, s_query[key], s_values.GetValueOrDefault(name, AnyText)()));
+                : Parameter(name, ParameterLocation.Query, s_query[key], ValuesOf(name)));
         }
 
         foreach (var header in RequestHeaders.All.Where(header => shape.Headers.HasFlag(header.Kind)))
@@ -177,6 +165,13 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
                 "* or a list of entity tags. The status is 304 (reads) or 412 (writes) if the row has one of them.");
         }
     }
+
+    private static OpenApiSchema ValuesOf(string parameter) => parameter switch
+    {
+        "limit" => Number(GeoLimits.PageRowsMax, ScanEndpoints.LimitDefault),
+        "order" => Words("asc", "desc"),
+        _ => QueryParameters.Flags.Contains(parameter) ? Words("false", "true") : AnyText(),
+    };
 
     private static void AddHeaders(OpenApiOperation operation, OpenApiDocument document, bool hasVersion)
     {

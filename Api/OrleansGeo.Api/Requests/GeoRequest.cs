@@ -11,30 +11,14 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>The headers and query parameters of a request. An instance exists only if all of them are valid.</summary>
-internal sealed class GeoRequest
+/// <param name="Options">The timeout, idempotency key, session and region.</param>
+/// <param name="Bound">The consistency of reads.</param>
+/// <param name="Precondition">The precondition on the row.</param>
+/// <param name="Query">The query parameters.</param>
+internal sealed record GeoRequest(RequestOptions Options, ReadBound Bound, Precondition Precondition, QueryParameters Query)
 {
     /// <summary>The maximum timeout of a request.</summary>
     public const int TimeoutMsMax = 60_000;
-
-    private GeoRequest(RequestOptions options, ReadBound bound, Precondition precondition, QueryParameters query)
-    {
-        Options = options;
-        Bound = bound;
-        Precondition = precondition;
-        Query = query;
-    }
-
-    /// <summary>The timeout, idempotency key, session and region.</summary>
-    public RequestOptions Options { get; }
-
-    /// <summary>The consistency of reads.</summary>
-    public ReadBound Bound { get; }
-
-    /// <summary>The precondition on the row.</summary>
-    public Precondition Precondition { get; }
-
-    /// <summary>The query parameters.</summary>
-    public QueryParameters Query { get; }
 
     /// <summary>Returns the request that <see cref="GeoRequestFilter"/> has parsed.</summary>
     public static GeoRequest Of(HttpContext http) => http.Features.GetRequiredFeature<GeoRequest>();

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
 
@@ -8,25 +9,17 @@ internal sealed class QueryParameters
     /// <summary>The parameter that every request accepts, without a value: its response is indented.</summary>
     public const string Pretty = "pretty";
 
+    /// <summary>The parameters whose value must be true or false.</summary>
+    public static readonly string[] Flags = ["all", "before", "cascade", "empty", "force"];
+
     private static readonly QueryParameters s_empty = new();
-    private readonly List<KeyValuePair<string, string>> _values = [];
+    private readonly Dictionary<string, string> _values = [];
 
     /// <summary>The value of a parameter; null if it is missing.</summary>
-    public string? this[string name]
-    {
-        get
-        {
-            foreach (var (given, value) in _values)
-            {
-                if (string.Equals(given, name, StringComparison.Ordinal))
-                {
-                    return value;
-                }
-            }
+    public string? this[string name] => _values.GetValueOrDefault(name);
 
-            return null;
-        }
-    }
+    /// <summary>Returns whether one of the <see cref="Flags"/> is true.</summary>
+    public bool IsTrue(string flag) => this[flag] == "true";
 
     /// <summary>Returns whether a query has the parameter <see cref="Pretty"/>.</summary>
     public static bool IsPretty(ReadOnlySpan<char> query)
@@ -95,7 +88,12 @@ internal sealed class QueryParameters
             return Refusal.Malformed(name, "bad-escape", $"The query parameter '{name}' is not percent-encoded UTF-8.");
         }
 
-        _values.Add(new(name, value));
+        if (value is not ("true" or "false") && Flags.Contains(name))
+        {
+            return Refusal.Malformed(name, "bad-parameter", $"'{name}' must be true or false, not {DatumText.Quote(value)}.");
+        }
+
+        _values.Add(name, value);
         return null;
     }
 }

@@ -45,12 +45,12 @@ internal static class ChangeEndpoints
     private static async Task<IResult> OpenAsync(string database, string? table, HttpContext http, IGeoStore store)
     {
         var request = GeoRequest.Of(http);
-        if (Read(http, request.Query, out var start, out var withBefore, out var until) is { } invalid)
+        if (Read(http, request.Query, out var start, out var until) is { } invalid)
         {
             return new GeoProblem(invalid);
         }
 
-        var feed = new ChangeRequest(database, table, start, withBefore) { WithDrops = table is null };
+        var feed = new ChangeRequest(database, table, start, request.Query.IsTrue("before")) { WithDrops = table is null };
         if (request.Query["until"] == "now")
         {
             var now = await store.ReadChangesAsync(feed with { Start = ChangeStart.Now }, request.Options, http.RequestAborted);
@@ -78,15 +78,9 @@ internal static class ChangeEndpoints
         ProblemKinds.Of(error.Kind).Status is 429 or >= 500 && AcceptHeader.Names(http.Request.Headers.Accept, ChangeEvents.ServerSentType)
         && http.Request.Headers[LastEventId].ToString() is { Length: > 0 } cursor && Base64Url.IsValid(cursor);
 
-    private static GeoError? Read(
-        HttpContext http, QueryParameters query, out ChangeStart start, out bool withBefore, out HlcTimestamp? until)
+    private static GeoError? Read(HttpContext http, QueryParameters query, out ChangeStart start, out HlcTimestamp? until)
     {
-        (start, withBefore, until) = (ChangeStart.Now, query["before"] == "true", null);
-        if (query["before"] is { } before and not ("true" or "false"))
-        {
-            return Refusal.Malformed("before", "bad-parameter", $"'before' must be true or false, not {DatumText.Quote(before)}.");
-        }
-
+        (start, until) = (ChangeStart.Now, null);
         if (query["until"] is { } end and not "now")
         {
             if (!ConsistencyHeader.TryTimestamp(end, out var last))

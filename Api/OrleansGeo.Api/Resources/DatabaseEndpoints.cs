@@ -42,14 +42,9 @@ internal static class DatabaseEndpoints
     private static async Task<IResult> Drop(string db, HttpContext http, IGeoStore store)
     {
         var query = GeoRequest.Of(http).Query;
-        if (Array.Find(["cascade", "force"], flag => query[flag] is not (null or "true" or "false")) is { } wrong)
+        if (query.IsTrue("cascade"))
         {
-            return new GeoProblem(Refusal.Malformed(wrong, "bad-parameter", $"The parameter {wrong} must be true or false."));
-        }
-
-        if (query["cascade"] == "true")
-        {
-            return Answer.Done(await store.DropDatabaseWithTablesAsync(db, query["force"] == "true", http.Options(), http.RequestAborted));
+            return Answer.Done(await store.DropDatabaseWithTablesAsync(db, query.IsTrue("force"), http.Options(), http.RequestAborted));
         }
 
         return Answer.Done(await store.DropDatabaseAsync(db, http.Options(), http.RequestAborted));

@@ -41,18 +41,10 @@ internal static class ExpiryEndpoints
     private static async Task<IResult> Remove(string db, string table, HttpContext http, IGeoStore store) =>
         Answer.Done(await store.SetExpiryAsync(new(db, table), null, http.Options(), http.RequestAborted));
 
-    private static async Task<IResult> DeleteRows(string db, string table, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        if (request.Query["all"] is not (null or "true" or "false"))
+    private static Task<IResult> DeleteRows(string db, string table, HttpContext http, IGeoStore store) =>
+        ScanEndpoints.WithScanAsync(new(db, table), http, store, async (_, scan) =>
         {
-            return new GeoProblem(Refusal.Malformed("all", "bad-parameter", "'all' must be true or false."));
-        }
-
-        return await ScanEndpoints.WithScanAsync(new(db, table), http, store, async (_, scan) =>
-        {
-            var rows = new RowSelection(scan.Prefix, scan.Where) { AllRows = request.Query["all"] == "true" };
-            return Answer.Accepted(http, await store.DeleteRowsAsync(new(db, table), rows, request.Options, http.RequestAborted));
+            var rows = new RowSelection(scan.Prefix, scan.Where) { AllRows = GeoRequest.Of(http).Query.IsTrue("all") };
+            return Answer.Accepted(http, await store.DeleteRowsAsync(new(db, table), rows, http.Options(), http.RequestAborted));
         });
-    }
 }

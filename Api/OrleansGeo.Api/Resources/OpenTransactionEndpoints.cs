@@ -97,26 +97,16 @@ internal static class OpenTransactionEndpoints
                 : new GeoProblem(answer.Error!, meta);
         });
 
-    private static async Task<IResult> Scan(string db, string id, string table, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
-        if (!found.IsOk)
+    private static Task<IResult> Scan(string db, string id, string table, HttpContext http, IGeoStore store) =>
+        ScanEndpoints.WithScanAsync(new(db, table), http, store, showsRows: true, then: async (found, scan) =>
         {
-            return new GeoProblem(found.Error, found.Meta);
-        }
-
-        if (ScanEndpoints.Read(request.Query, found.Value, out var error) is not { } scan)
-        {
-            return new GeoProblem(error!, found.Meta);
-        }
-
-        var answer = await store.StepTransactionAsync(db, id, new TransactionStep.Scan(table, scan), request.Options, http.RequestAborted);
-        var meta = MetaHeaders.Then(found.Meta, answer.Meta);
-        return answer.Value is TransactionAnswer.Page page
-            ? new PageAnswer(found.Value, scan.Columns, page.Content, meta)
-            : new GeoProblem(answer.Error!, meta);
-    }
+            var step = new TransactionStep.Scan(table, scan);
+            var answer = await store.StepTransactionAsync(db, id, step, http.Options(), http.RequestAborted);
+            var meta = MetaHeaders.Then(found.Meta, answer.Meta);
+            return answer.Value is TransactionAnswer.Page page
+                ? new PageAnswer(found.Value!, scan.Columns, page.Content, meta)
+                : new GeoProblem(answer.Error!, meta);
+        });
 
     private static Task<IResult> Savepoint(string db, string id, HttpContext http, IGeoStore store) =>
         NamedAsync(db, id, http, store, "name", static name => name is null ? null : new TransactionStep.Savepoint(name));

@@ -63,22 +63,10 @@ internal static class PlacementEndpoints
         Answer.Accepted(http, await store.ChangeDatabaseAsync(db, change, http.Options(), http.RequestAborted));
 
     private static Task<IResult> DropRegion(string db, string region, HttpContext http, IGeoStore store) =>
-        ChangeAsync(db, "force", value => new DatabaseChange.DropRegion(region, value), http, store);
+        ChangeAsync(db, new DatabaseChange.DropRegion(region, GeoRequest.Of(http).Query.IsTrue("force")), http, store);
 
     private static Task<IResult> Recover(string db, HttpContext http, IGeoStore store) =>
-        ChangeAsync(db, "empty", static value => new DatabaseChange.StartAnew(value), http, store);
-
-    private static async Task<IResult> ChangeAsync(
-        string db, string flag, Func<bool, DatabaseChange> change, HttpContext http, IGeoStore store)
-    {
-        var value = GeoRequest.Of(http).Query[flag];
-        if (value is not (null or "true" or "false"))
-        {
-            return new GeoProblem(Refusal.Malformed(flag, "bad-parameter", $"The parameter {flag} must be true or false."));
-        }
-
-        return await ChangeAsync(db, change(value == "true"), http, store);
-    }
+        ChangeAsync(db, new DatabaseChange.StartAnew(GeoRequest.Of(http).Query.IsTrue("empty")), http, store);
 
     private static Task<IResult> SetSuperRegion(string db, string superRegion, HttpContext http, IGeoStore store) =>
         JsonBody.ExecuteAsync(

@@ -50,28 +50,21 @@ internal static class ScanEndpoints
             return new GeoProblem(GeoRequest.NoPreconditions(http.Request.Headers));
         }
 
-        var found = await store.FindTableAsync(new(db, table), request.Bound, request.Options, http.RequestAborted);
-        if (!found.IsOk)
+        return await WithScanAsync(new(db, table), http, store, showsRows: true, then: async (found, scan) =>
         {
-            return new GeoProblem(found.Error, found.Meta);
-        }
-
-        if (Read(request.Query, found.Value, out var error) is not { } scan)
-        {
-            return new GeoProblem(error!, found.Meta);
-        }
-
-        var page = await store.ScanAsync(new(db, table), scan, request.Bound, request.Options, http.RequestAborted);
-        var meta = MetaHeaders.Then(found.Meta, page.Meta);
-        return page.IsOk ? new PageAnswer(found.Value, scan.Columns, page.Value, meta) : new GeoProblem(page.Error, meta);
+            var page = await store.ScanAsync(new(db, table), scan, request.Bound, request.Options, http.RequestAborted);
+            var meta = MetaHeaders.Then(found.Meta, page.Meta);
+            return page.IsOk ? new PageAnswer(found.Value!, scan.Columns, page.Value, meta) : new GeoProblem(page.Error, meta);
+        });
     }
 
     /// <summary>
-    /// Finds a table and reads the query parameters of a scan, for a request that refuses ambiguous conditions. Calls a function with the
-    /// lookup of the table and the scan.
+    /// Finds a table and reads the query parameters of a scan. Calls a function with the lookup of the table and the scan. Ambiguous
+    /// conditions are refused unless the request shows a page of rows, in which its caller would notice a mistake.
     /// </summary>
     internal static async Task<IResult> WithScanAsync(
-        TableRef table, HttpContext http, IGeoStore store, Func<GeoResult<TableInfo>, ScanRequest, Task<IResult>> then)
+        TableRef table, HttpContext http, IGeoStore store, Func<GeoResult<TableInfo>, ScanRequest, Task<IResult>> then,
+        bool showsRows = false)
     {
         var request = GeoRequest.Of(http);
         var found = await store.FindTableAsync(table, request.Bound, request.Options, http.RequestAborted);
@@ -81,9 +74,10 @@ internal static class ScanEndpoints
         }
 
         var scan = Read(request.Query, found.Value, out var error);
-        if ((error ?? ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where")) is { } invalid)
+        error ??= showsRows ? null : ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where");
+        if (error is not null)
         {
-            return new GeoProblem(invalid, found.Meta);
+            return new GeoProblem(error, found.Meta);
         }
 
         return await then(found, scan!);
