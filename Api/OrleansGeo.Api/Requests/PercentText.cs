@@ -1,6 +1,9 @@
 using System.Buffers;
+using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
 using System.Text.Unicode;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
 
@@ -8,7 +11,7 @@ namespace OrleansGeo.Api.Requests;
 /// Decodes percent-encoded text strictly: an invalid escape, or bytes that are not UTF-8, are errors. The framework's own decoders leave
 /// such escapes unchanged, so that one key could be written in two ways.
 /// </summary>
-internal static class PercentText
+internal static partial class PercentText
 {
     /// <summary>Decodes a text. Returns false if it is malformed.</summary>
     public static bool TryDecode(ReadOnlySpan<char> text, bool plusIsSpace, out string decoded)
@@ -19,55 +22,13 @@ internal static class PercentText
             return true;
         }
 
-        decoded = "";
-        var bytes = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(text.Length));
-        try
-        {
-            if (!TryDecodeBytes(text, plusIsSpace, bytes, out var length) || !Utf8.IsValid(bytes.AsSpan(0, length)))
-            {
-                return false;
-            }
-
-            decoded = Encoding.UTF8.GetString(bytes, 0, length);
-            return true;
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(bytes);
-        }
+        var escaped = Encoding.UTF8.GetBytes(text.ToString().Replace("+", plusIsSpace ? " " : "%2B", StringComparison.Ordinal));
+        var bytes = WebUtility.UrlDecodeToBytes(escaped, 0, escaped.Length);
+        var isValid = DatumText.IsWellFormed(text) && !BadEscape().IsMatch(text) && Utf8.IsValid(bytes);
+        decoded = isValid ? Encoding.UTF8.GetString(bytes) : "";
+        return isValid;
     }
 
-    private static bool TryDecodeBytes(ReadOnlySpan<char> text, bool plusIsSpace, Span<byte> bytes, out int length)
-    {
-        length = 0;
-        for (var i = 0; i < text.Length; i++)
-        {
-            var c = text[i];
-            if (c == '%')
-            {
-                if (i + 2 >= text.Length || !char.IsAsciiHexDigit(text[i + 1]) || !char.IsAsciiHexDigit(text[i + 2]))
-                {
-                    return false;
-                }
-
-                bytes[length++] = Convert.FromHexString(text.Slice(i + 1, 2))[0];
-                i += 2;
-            }
-            else if (char.IsAscii(c))
-            {
-                bytes[length++] = (byte)(plusIsSpace && c == '+' ? ' ' : c);
-            }
-            else if (Rune.DecodeFromUtf16(text[i..], out var rune, out var used) == OperationStatus.Done)
-            {
-                length += rune.EncodeToUtf8(bytes[length..]);
-                i += used - 1;
-            }
-            else
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    [GeneratedRegex("%(?![0-9A-Fa-f]{2})")]
+    private static partial Regex BadEscape();
 }

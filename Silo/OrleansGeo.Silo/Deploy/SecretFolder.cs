@@ -94,17 +94,9 @@ internal sealed class SecretFolder(string path)
 
     private bool IsIgnored(string folder)
     {
-        var start = new ProcessStartInfo("git", ["-C", folder, "check-ignore", "--quiet", this["keys/admin"]])
-        {
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
         try
         {
-            using var git = Process.Start(start)!;
-            git.StandardError.ReadToEnd();
-            git.WaitForExit();
-            return git.ExitCode == 0;
+            return Process.RunAndCaptureText("git", ["-C", folder, "check-ignore", "--quiet", this["keys/admin"]]).ExitStatus.ExitCode == 0;
         }
         catch (Win32Exception)
         {

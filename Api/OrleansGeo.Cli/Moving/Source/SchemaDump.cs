@@ -116,7 +116,6 @@ internal static partial class SchemaDump
     {
         var start = new ProcessStartInfo(move.PgDump, s_arguments)
         {
-            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardOutputEncoding = CopyLine.Encoding,
@@ -128,12 +127,17 @@ internal static partial class SchemaDump
 
         start.Environment["PGAPPNAME"] = DatabaseConnection.Application;
         start.Environment["PGOPTIONS"] = move.Source.Options;
-        using var process = Start(start, move.Source.Version);
-        await using var stop = cancellation.Register(process.Kill);
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
-        await Task.WhenAll(output, error, process.WaitForExitAsync(cancellation));
-        var dump = await output;
-        return (process.ExitCode == 0 ? dump : null, (await error).Trim());
+        try
+        {
+            var ended = await Process.RunAndCaptureTextAsync(start, cancellation);
+            return (ended.ExitStatus.ExitCode == 0 ? ended.StandardOutput : null, ended.StandardError.Trim());
+        }
+        catch (Win32Exception)
+        {
+            throw CommandFailedException.Usage(
+                $"{move.PgDump} cannot be started",
+                $"install the client programs of PostgreSQL {move.Source.Version} or later, or give --pg-dump");
+        }
     }
 
     private static int EndOfStatement(string dump, SqlPiece piece)
@@ -149,18 +153,5 @@ internal static partial class SchemaDump
         }
 
         return piece.Start;
-    }
-
-    private static Process Start(ProcessStartInfo start, int version)
-    {
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception)
-        {
-            throw CommandFailedException.Usage(
-                $"{start.FileName} cannot be started", $"install the client programs of PostgreSQL {version} or later, or give --pg-dump");
-        }
     }
 }
