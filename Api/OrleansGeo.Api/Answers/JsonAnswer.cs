@@ -12,33 +12,38 @@ internal sealed class JsonAnswer<T>(int status, T value, ResponseMeta meta, stri
     {
         httpContext.Response.StatusCode = status;
         MetaHeaders.Write(httpContext.Response, meta);
-        if (location is not null)
-        {
-            httpContext.Response.Headers.Location = location;
-        }
-
+        httpContext.Response.Headers.Location = location;
         return JsonBuffer.SendAsync(
             httpContext.Response, "application/json", value, static (writer, value) =>
                 JsonSerializer.Serialize(writer, value, typeof(T), GeoJsonContext.Default));
     }
 }
 
+/// <summary>Writes the members of a <see cref="ValuesAnswer"/>.</summary>
+internal delegate void MembersWriter(Utf8JsonWriter writer, bool int64AsString);
+
 /// <summary>A JSON object with values of rows or keys. Their int64 values have the form that the request asks for.</summary>
-internal abstract class ValuesAnswer(ResponseMeta meta) : IResult
+internal sealed class ValuesAnswer(ResponseMeta meta, MembersWriter writeMembers) : IResult
 {
-    public virtual Task ExecuteAsync(HttpContext httpContext)
+    /// <summary>True if a cache may keep the response, and so must know that it depends on that form.</summary>
+    public bool Varies { get; init; }
+
+    public Task ExecuteAsync(HttpContext httpContext)
     {
         MetaHeaders.Write(httpContext.Response, meta);
-        var all = (Answer: this, Strings: Int64Header.WantsStrings(httpContext));
+        if (Varies)
+        {
+            Int64Header.Vary(httpContext.Response);
+        }
+
+        var all = (WriteMembers: writeMembers, Strings: Int64Header.WantsStrings(httpContext));
         return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
         {
             writer.WriteStartObject();
-            state.Answer.WriteMembers(writer, state.Strings);
+            state.WriteMembers(writer, state.Strings);
             writer.WriteEndObject();
         });
     }
-
-    protected abstract void WriteMembers(Utf8JsonWriter writer, bool int64AsString);
 }
 
 /// <summary>Converts results of the store to HTTP responses.</summary>

@@ -37,29 +37,30 @@ internal static class JsonBuffer
     public static Task SendAsync<TState>(HttpResponse response, string contentType, TState state, Action<Utf8JsonWriter, TState> write)
     {
         var request = response.HttpContext.Request;
-        if (request.QueryString.HasValue && QueryParameters.IsPretty(request.QueryString.Value))
-        {
-            return SendIndentedAsync(response, contentType, state, write);
-        }
-
-        var (buffer, writer) = s_kept ?? Create();
+        var isPretty = request.QueryString.HasValue && QueryParameters.IsPretty(request.QueryString.Value);
+        var (buffer, writer) = isPretty ? Create(WriterOptions with { Indented = true, NewLine = "\n" }) : s_kept ?? Create(WriterOptions);
         s_kept = null;
         write(writer, state);
         writer.Flush();
-        if (request.Headers.Accept is [AnyType])
+        if (isPretty || request.Headers.Accept is [AnyType])
         {
             buffer.Write("\n"u8);
         }
 
-        Start(response, contentType, buffer);
-        if (buffer.Capacity <= KeptBytesMax)
+        CountedRequest.CheckResponse(response.HttpContext, buffer.WrittenCount);
+        response.ContentType = contentType;
+        response.ContentLength = buffer.WrittenCount;
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.BodyWriter.Write(buffer.WrittenSpan);
+        if (!isPretty && buffer.Capacity <= KeptBytesMax)
         {
             buffer.ResetWrittenCount();
             writer.Reset();
             s_kept = (buffer, writer);
         }
 
-        return FlushAsync(response);
+        var flushed = response.BodyWriter.FlushAsync(response.HttpContext.RequestAborted);
+        return flushed.IsCompletedSuccessfully ? Task.CompletedTask : flushed.AsTask();
     }
 
     /// <summary>Returns the JSON that <paramref name="write"/> writes as an element, which can be a member of a view.</summary>
@@ -74,38 +75,9 @@ internal static class JsonBuffer
         return JsonElement.Parse(buffer.WrittenSpan, new() { MaxDepth = DatumJson.DepthMax + 1 });
     }
 
-    private static Task SendIndentedAsync<TState>(
-        HttpResponse response, string contentType, TState state, Action<Utf8JsonWriter, TState> write)
+    private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Writer) Create(JsonWriterOptions options)
     {
         var buffer = new ArrayBufferWriter<byte>(4096);
-        using (var writer = new Utf8JsonWriter(buffer, WriterOptions with { Indented = true, NewLine = "\n" }))
-        {
-            write(writer, state);
-        }
-
-        buffer.Write("\n"u8);
-        Start(response, contentType, buffer);
-        return FlushAsync(response);
-    }
-
-    private static void Start(HttpResponse response, string contentType, ArrayBufferWriter<byte> buffer)
-    {
-        CountedRequest.CheckResponse(response.HttpContext, buffer.WrittenCount);
-        response.ContentType = contentType;
-        response.ContentLength = buffer.WrittenCount;
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.BodyWriter.Write(buffer.WrittenSpan);
-    }
-
-    private static Task FlushAsync(HttpResponse response)
-    {
-        var flushed = response.BodyWriter.FlushAsync(response.HttpContext.RequestAborted);
-        return flushed.IsCompletedSuccessfully ? Task.CompletedTask : flushed.AsTask();
-    }
-
-    private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Writer) Create()
-    {
-        var buffer = new ArrayBufferWriter<byte>(4096);
-        return (buffer, new Utf8JsonWriter(buffer, WriterOptions));
+        return (buffer, new Utf8JsonWriter(buffer, options));
     }
 }

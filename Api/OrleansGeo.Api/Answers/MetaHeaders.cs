@@ -23,21 +23,11 @@ internal static class MetaHeaders
             headers["Geo-Staleness-Ms"] = Millis(meta.StalenessMs);
         }
 
-        if (meta.ServedBy is not null)
-        {
-            headers["Geo-Served-By"] = meta.ServedByRegion is null ? meta.ServedBy : $"{meta.ServedBy};region={meta.ServedByRegion}";
-        }
-
-        if (meta.Leaseholder is not null)
-        {
-            headers["Geo-Leaseholder"] = meta.Leaseholder;
-        }
-
+        // A null sets no header.
+        headers["Geo-Served-By"] = meta is { ServedBy: { } node, ServedByRegion: { } region } ? $"{node};region={region}" : meta.ServedBy;
+        headers["Geo-Leaseholder"] = meta.Leaseholder;
         headers["Geo-Rtt"] = Rtt(meta);
-        if (meta.Session is not null)
-        {
-            headers["Geo-Session"] = meta.Session;
-        }
+        headers["Geo-Session"] = meta.Session;
     }
 
     /// <summary>Returns the value of <c>Geo-Rtt</c>: the round trips between regions, the time, and the path.</summary>

@@ -85,8 +85,15 @@ internal static class RowJson
     /// <summary>Writes a key as the member <c>key</c>, a JSON array.</summary>
     public static void WriteKey(Utf8JsonWriter writer, ImmutableArray<Datum> key, bool int64AsString)
     {
-        writer.WriteStartArray("key");
-        foreach (var value in key)
+        writer.WritePropertyName("key");
+        WriteValues(writer, key, int64AsString);
+    }
+
+    /// <summary>Writes values as a JSON array.</summary>
+    public static void WriteValues(Utf8JsonWriter writer, ImmutableArray<Datum> values, bool int64AsString)
+    {
+        writer.WriteStartArray();
+        foreach (var value in values)
         {
             WriteValue(writer, value, int64AsString);
         }

@@ -76,6 +76,9 @@ internal sealed partial class EdgeMiddleware(RequestDelegate next, ILogger<EdgeM
         };
         return GeoProblem.OfStatus(response.StatusCode, detail, field).ExecuteAsync(http);
     }
+
+    [LoggerMessage(1, LogLevel.Error, "{Method} {Path} failed with an unexpected error")]
+    private static partial void HandlerThrew(ILogger logger, Exception exception, string method, string path);
 }
 
 /// <summary>Adds the <see cref="EdgeMiddleware"/> before all middleware of the host, so that no host can forget it.</summary>

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Api.Views;
 
 namespace OrleansGeo.Api.Problems;
 
@@ -48,44 +49,11 @@ internal sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta?
     /// <summary>Writes the problem as an object.</summary>
     public void Write(Utf8JsonWriter writer, string? trace)
     {
-        writer.WriteStartObject();
-        writer.WriteString("type", kind.Type);
-        writer.WriteString("title", kind.Title);
-        writer.WriteNumber("status", kind.Status);
-        writer.WriteString("detail", error.Detail);
-        writer.WriteString("code", error.Code);
-        if (error.Field is not null)
-        {
-            writer.WriteString("field", error.Field);
-        }
-
-        if (kind.Status is 409 or 429 or >= 500)
-        {
-            writer.WriteBoolean("retryable", kind.Retryable);
-        }
-
-        if (error.RetryAfterMs is { } wait)
-        {
-            writer.WriteNumber("retryAfterMs", wait);
-        }
-
-        if (error.Facts is { Count: > 0 } facts)
-        {
-            writer.WriteStartObject("facts");
-            foreach (var (name, value) in facts)
-            {
-                writer.WriteString(name, value);
-            }
-
-            writer.WriteEndObject();
-        }
-
-        if (trace is not null)
-        {
-            writer.WriteString("traceId", trace);
-        }
-
-        writer.WriteEndObject();
+        var view = new ProblemView(
+            kind.Type, kind.Title, kind.Status, error.Detail, error.Code, error.Field,
+            kind.Status is 409 or 429 or >= 500 ? kind.Retryable : null, error.RetryAfterMs,
+            error.Facts is { Count: > 0 } facts ? facts : null, trace);
+        JsonSerializer.Serialize(writer, view, GeoJsonContext.Default.ProblemView);
     }
 
     // Any replica can answer a stale read of rows, so it needs neither a quorum nor the leaseholder.

@@ -57,12 +57,12 @@ internal static class BatchEndpoints
             http.Response.Headers["Preference-Applied"] = Minimal;
             var imported = await store.ImportRowsAsync(new(db, table), writes, request.Options, http.RequestAborted);
             var cost = MetaHeaders.Then(found.Meta, imported.Meta);
-            return imported.IsOk ? new MinimalBatchAnswer(imported.Value, cost) : new GeoProblem(imported.Error, cost);
+            return imported.IsOk ? ValuesAnswers.MinimalBatch(imported.Value, cost) : new GeoProblem(imported.Error, cost);
         }
 
         var written = await store.WriteRowsAsync(new(db, table), writes, request.Options, http.RequestAborted);
         var meta = MetaHeaders.Then(found.Meta, written.Meta);
-        return written.IsOk ? new BatchAnswer(written.Value, meta) : new GeoProblem(written.Error, meta);
+        return written.IsOk ? ValuesAnswers.Batch(written.Value, meta) : new GeoProblem(written.Error, meta);
     }
 
     /// <summary>Reads the writes of a batch. Errors are recorded on the members.</summary>
@@ -77,76 +77,5 @@ internal static class BatchEndpoints
         }
 
         return writes;
-    }
-}
-
-/// <summary>The response with the outcomes of a batch.</summary>
-internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : ValuesAnswer(meta)
-{
-    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
-    {
-        writer.WriteStartArray("results");
-        foreach (var result in results.Items)
-        {
-            WriteResult(writer, result, int64AsString);
-        }
-
-        writer.WriteEndArray();
-    }
-
-    private static void WriteResult(Utf8JsonWriter writer, GeoResult<WriteResult> result, bool int64AsString)
-    {
-        writer.WriteStartObject();
-        if (result.IsOk)
-        {
-            writer.WriteNumber("status", BatchEndpoints.StatusOf(result.Value));
-            RowJson.WriteKey(writer, result.Value.Key, int64AsString);
-            writer.WriteString("version", result.Value.Version.ToString());
-        }
-        else
-        {
-            WriteFailure(writer, result.Error);
-        }
-
-        writer.WriteEndObject();
-    }
-
-    /// <summary>Writes the members of the result of a write that has failed.</summary>
-    public static void WriteFailure(Utf8JsonWriter writer, GeoError error)
-    {
-        writer.WriteNumber("status", ProblemKinds.Of(error.Kind).Status);
-        writer.WritePropertyName("problem");
-        new GeoProblem(error).Write(writer, trace: null);
-    }
-}
-
-/// <summary>The response to a batch that was written like an import. It has no key and no version for each row.</summary>
-internal sealed class MinimalBatchAnswer(ImportedRows imported, ResponseMeta meta) : ValuesAnswer(meta)
-{
-    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
-    {
-        var errors = imported.Failures.ToDictionary(static failure => failure.Position, static failure => failure.Error);
-        writer.WriteStartArray("results");
-        for (var position = 0; position < imported.Written + errors.Count; position++)
-        {
-            writer.WriteStartObject();
-            if (errors.TryGetValue(position, out var error))
-            {
-                BatchAnswer.WriteFailure(writer, error);
-            }
-            else
-            {
-                writer.WriteNumber("status", StatusCodes.Status204NoContent);
-            }
-
-            writer.WriteEndObject();
-        }
-
-        writer.WriteEndArray();
-        writer.WriteNumber("created", imported.Created);
-        if (imported.Written > 0)
-        {
-            writer.WriteString("newestVersion", imported.Version.ToString());
-        }
     }
 }

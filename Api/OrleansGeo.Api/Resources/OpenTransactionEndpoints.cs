@@ -82,7 +82,7 @@ internal static class OpenTransactionEndpoints
                 db, id, new TransactionStep.Read(steps.Reads), http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, answer.Meta);
             return answer.Value is TransactionAnswer.Rows rows
-                ? new TransactionReadsAnswer(steps.Reads, tables, rows.Items, meta)
+                ? ValuesAnswers.Reads(steps.Reads, tables, rows.Items, meta)
                 : new GeoProblem(answer.Error!, meta);
         });
 
@@ -93,7 +93,7 @@ internal static class OpenTransactionEndpoints
                 db, id, new TransactionStep.Write(steps.Writes), http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, answer.Meta);
             return answer.Value is TransactionAnswer.Written written
-                ? new TransactionKeysAnswer(written.Keys, meta)
+                ? ValuesAnswers.Keys(written.Keys, meta)
                 : new GeoProblem(answer.Error!, meta);
         });
 
@@ -104,7 +104,7 @@ internal static class OpenTransactionEndpoints
             var answer = await store.StepTransactionAsync(db, id, step, http.Options(), http.RequestAborted);
             var meta = MetaHeaders.Then(found.Meta, answer.Meta);
             return answer.Value is TransactionAnswer.Page page
-                ? new PageAnswer(found.Value!, scan.Columns, page.Content, meta)
+                ? ValuesAnswers.Page(found.Value!, scan.Columns, page.Content, meta)
                 : new GeoProblem(answer.Error!, meta);
         });
 
@@ -136,7 +136,7 @@ internal static class OpenTransactionEndpoints
     {
         var answer = await store.StepTransactionAsync(db, id, new TransactionStep.Commit(), http.Options(), http.RequestAborted);
         return answer.Value is TransactionAnswer.Committed committed
-            ? new TransactionCommittedAnswer(committed.Result, answer.Meta)
+            ? ValuesAnswers.Commit(committed.Result, answer.Meta)
             : new GeoProblem(answer.Error!, answer.Meta);
     }
 }

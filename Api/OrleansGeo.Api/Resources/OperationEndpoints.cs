@@ -69,7 +69,7 @@ internal static class OperationEndpoints
         }
 
         var page = await store.ListLeftBehindAsync(operation, request.Query["page"], limit, request.Options, http.RequestAborted);
-        return page.IsOk ? new LeftBehindAnswer(page.Value, page.Meta) : new GeoProblem(page.Error, page.Meta);
+        return page.IsOk ? ValuesAnswers.LeftBehind(page.Value, page.Meta) : new GeoProblem(page.Error, page.Meta);
     }
 
     private static Delegate Steer(OperationCommand command) => async (string operation, HttpContext http, IGeoStore store) =>

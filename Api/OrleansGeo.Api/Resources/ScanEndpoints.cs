@@ -54,7 +54,7 @@ internal static class ScanEndpoints
         {
             var page = await store.ScanAsync(new(db, table), scan, request.Bound, request.Options, http.RequestAborted);
             var meta = MetaHeaders.Then(found.Meta, page.Meta);
-            return page.IsOk ? new PageAnswer(found.Value!, scan.Columns, page.Value, meta) : new GeoProblem(page.Error, meta);
+            return page.IsOk ? ValuesAnswers.Page(found.Value!, scan.Columns, page.Value, meta) : new GeoProblem(page.Error, meta);
         });
     }
 

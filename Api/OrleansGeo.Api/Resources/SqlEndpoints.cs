@@ -30,7 +30,7 @@ internal static class SqlEndpoints
         var done = await store.ExecuteSqlAsync(
             db, sql with { Rights = rights, Caller = quota.Caller, CallerOpenMax = quota.CallerOpenMax }, GeoRequest.Of(http).Bound,
             options, http.RequestAborted);
-        return done.IsOk ? new SqlAnswer(done.Value, done.Meta)
+        return done.IsOk ? ValuesAnswers.Sql(done.Value, done.Meta)
             : done.Error.Code == RefusedChanges.Code ? new GeoProblem(ProblemKinds.OfStatus(StatusCodes.Status403Forbidden), done.Error)
             : new GeoProblem(done.Error, done.Meta);
     }

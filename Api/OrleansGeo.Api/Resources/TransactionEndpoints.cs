@@ -28,7 +28,7 @@ internal static class TransactionEndpoints
         {
             var done = await store.TransactAsync(db, transaction, http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, done.Meta);
-            return done.IsOk ? new TransactionMadeAnswer(transaction, tables, done.Value, meta) : new GeoProblem(done.Error, meta);
+            return done.IsOk ? ValuesAnswers.Transaction(transaction, tables, done.Value, meta) : new GeoProblem(done.Error, meta);
         });
 
     /// <summary>Reads the steps in a body, with the tables that it names, and calls a function with them.</summary>

@@ -57,8 +57,6 @@ internal sealed record ImportColumnView(string Name, string Type, string? Source
 internal sealed record ImportProgressView(long Line, long Written, long Failed);
 
 /// <summary>A line of the NDJSON response to an import. It has one member. The last line has the report or a problem.</summary>
+[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
 internal sealed record ImportLineView(
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportFailureView? Failure = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportProgressView? Progress = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportView? Report = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonElement? Problem = null);
+    ImportFailureView? Failure = null, ImportProgressView? Progress = null, ImportView? Report = null, JsonElement? Problem = null);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 
 namespace OrleansGeo.Api.Views;
 
@@ -191,7 +192,7 @@ internal sealed record ScannedRowView(ImmutableArray<JsonElement> Key, string? V
 internal sealed record PageView(ImmutableArray<ScannedRowView> Rows, string? Next);
 
 /// <summary>An RFC 9457 problem.</summary>
+[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
 internal sealed record ProblemView(
     string Type, string Title, int Status, string Detail, string Code, string? Field = null, bool? Retryable = null,
-    long? RetryAfterMs = null,
-    ImmutableSortedDictionary<string, string>? Facts = null, string? TraceId = null);
+    long? RetryAfterMs = null, ImmutableSortedDictionary<string, string>? Facts = null, string? TraceId = null);

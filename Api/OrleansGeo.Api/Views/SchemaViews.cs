@@ -34,34 +34,29 @@ internal sealed record DatabasesView(ImmutableArray<DatabaseView> Databases)
 }
 
 /// <summary>A column. <c>Default</c> is a value of the column's type, or an expression such as <c>gen_random_uuid()</c>.</summary>
-internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonElement? Default)
+[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+internal sealed record ColumnView(
+    string Name, string Type, bool Nullable, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] JsonElement? Default)
 {
     /// <summary>Earlier names, under which requests may still use the column and rows also have its value.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? FormerNames { get; init; }
 
     /// <summary>The type before the column was widened. Values that fit it are still returned in it.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? FormerType { get; init; }
 
     /// <summary>The same as <c>default</c> if that is another expression than a random UUID; otherwise left out.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DefaultExpression { get; init; }
 
     /// <summary>The expression of SQL from which every write computes the column; left out unless it is generated.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? GeneratedAs { get; init; }
 
     /// <summary>The declared type of SQL, whose limits and rounding hold for every write; left out if there is none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SqlType { get; init; }
 
     /// <summary>The counter that numbers rows without a value; left out if there is none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SequenceBody? Sequence { get; init; }
 
     /// <summary>True if <c>SELECT *</c> leaves the column out; otherwise left out.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Hidden { get; init; }
 
     /// <summary>Creates the view.</summary>
@@ -112,23 +107,19 @@ internal sealed record RegionCaseView(
 /// <c>regional-by-row</c>, <c>Column</c> contains the region of each row, <c>As</c> is the rule that computes it, and <c>Rehome</c> says
 /// when a row moves to the region of its users. For <c>global</c>, <c>Except</c> names regions whose strong reads go to the leaseholder.
 /// </summary>
-internal sealed record LocalityView(
-    string Type, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Region = null)
+[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+internal sealed record LocalityView(string Type, string? Region = null)
 {
     /// <summary>The region column.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Column { get; init; }
 
     /// <summary>The rule that computes the region.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<RegionCaseView>? As { get; init; }
 
     /// <summary>When a row moves to the region of its users.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rehome { get; init; }
 
     /// <summary>Regions that writes of a global table do not wait for.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? Except { get; init; }
 
     /// <summary>Creates the view.</summary>
@@ -149,18 +140,16 @@ internal sealed record LocalityView(
 /// <summary>
 /// A secondary index. <c>State</c> is <c>ready</c>, <c>filling</c> while it is built, or <c>leaving</c> while it is dropped.
 /// </summary>
+[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
 internal sealed record IndexView(string Name, ImmutableArray<string> Columns, bool Unique, ImmutableArray<string> Storing, string State)
 {
     /// <summary>The order of each column, such as <c>desc nulls first</c>, if SQL has declared one.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? Order { get; init; }
 
     /// <summary>The condition of SQL that the rows of a partial index meet.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Where { get; init; }
 
     /// <summary>True if nulls count as equal in a unique index.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? NullsNotDistinct { get; init; }
 
     /// <summary>Creates the view.</summary>
@@ -180,45 +169,38 @@ internal sealed record IndexView(string Name, ImmutableArray<string> Columns, bo
 /// A table. <c>Survive</c> is the table's own survival goal; null if that of the database applies. <c>EffectiveSurvive</c> is the goal that
 /// applies.
 /// </summary>
+[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
 internal sealed record TableView(
     string Name, string Database, long Id, ImmutableArray<ColumnView> Columns, ImmutableArray<string> PrimaryKey,
-    ImmutableArray<IndexView> Indexes, LocalityView Locality, string? Survive, string EffectiveSurvive, string HomeRegion,
+    ImmutableArray<IndexView> Indexes, LocalityView Locality,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Survive, string EffectiveSurvive, string HomeRegion,
     ImmutableArray<string> Failover, int SchemaVersion)
 {
     /// <summary>Earlier names, under which the rows can still be read and written.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? FormerNames { get; init; }
 
     /// <summary>When rows expire; left out if they never do.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExpiryBody? Expiry { get; init; }
 
     /// <summary>How long old versions are kept; left out if the setting of the nodes applies.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeepVersionsBody? KeepVersions { get; init; }
 
     /// <summary>The conditions that every row meets; left out if there are none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<CheckBody>? Checks { get; init; }
 
     /// <summary>The references to other tables; left out if there are none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<ForeignKeyBody>? ForeignKeys { get; init; }
 
     /// <summary>Only in the answer to an undo: the foreign keys from and to the table that are back.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<UndroppedKeyView>? RestoredForeignKeys { get; init; }
 
     /// <summary>Only in the answer to an undo: the foreign keys from and to the table that could not be restored.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<UndroppedKeyView>? LostForeignKeys { get; init; }
 
     /// <summary>Only in the answer to an undo: the triggers and defaults that the table has lost under another name.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? LeftOut { get; init; }
 
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }
 
     /// <summary>Creates the view.</summary>
