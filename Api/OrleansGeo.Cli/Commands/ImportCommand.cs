@@ -113,11 +113,6 @@ internal static class ImportCommand
         {
             // The description of a table does not tell whether a column owns the sequence in its default. Another one is not moved.
         }
-        catch (CommandFailedException missing) when (missing.ProblemCode == "unknown-path")
-        {
-            session.WriteMessage($"The node has an earlier version, which cannot move the sequence of {last.Column}. "
-                + $"Let it continue after {last.Value} with setval.");
-        }
     }
 
     // Returns null if the database exists, but does not have the table.

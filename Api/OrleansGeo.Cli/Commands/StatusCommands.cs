@@ -16,23 +16,10 @@ internal static class StatusCommands
         + $"{ExitCodes.Critical} if data is unavailable or replicas differ",
         static async session =>
         {
-            var request = RestRequest.Get(RestPath.Of("status"));
-            if (session.PrintsCurl(request))
+            var reply = await session.AnswerAsync(RestRequest.Get(RestPath.Of("status")), StatusScreen.Print);
+            session.ExitCode = reply?.Json.Text("state") switch
             {
-                return;
-            }
-
-            var reply = await session.AttemptAsync(request);
-            if (reply.Problem?.Code == "unknown-path")
-            {
-                throw new CommandFailedException(
-                    ExitCodes.Failed, "this node runs an earlier version, which has no status", "geo nodes, and geo survival");
-            }
-
-            session.Show(Failures.Check(reply), StatusScreen.Print);
-            session.ExitCode = reply.Json.Text("state") switch
-            {
-                "ok" => ExitCodes.Done,
+                null or "ok" => ExitCodes.Done,
                 "warning" => ExitCodes.Warning,
                 _ => ExitCodes.Critical,
             };

@@ -94,7 +94,6 @@ internal sealed class BundleCollector(CliSession session)
         { Status: 200, MediaType: RestRequest.JsonType } => null,
         { Status: 0 } => "the called node did not answer",
         { Status: 403 } => "the key lacks a grant; use one with read:*",
-        { Problem.Code: "unknown-path" } => "the called node runs an earlier version",
         { Problem.Code: "upgrade-needed" } => "other nodes cannot be asked until the upgrade has finished",
         { Problem.Code: "region-unavailable" } => "no answer reached the called node",
         _ => $"the called node answered {reply.Status} {reply.Problem?.Code}".TrimEnd(),
