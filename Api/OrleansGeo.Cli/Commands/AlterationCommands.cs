@@ -37,9 +37,9 @@ internal static class AlterationCommands
     {
         var (table, wait) = (cli.Table(), OperationCommands.Wait());
         var column = new Argument<string>("COLUMN") { Description = "name of the column" };
-        var name = new Option<string?>("--name") { Description = "the new name; the former one stays usable", HelpName = "NAME" };
-        var type = new Option<string?>("--type") { Description = "the wider type: decimal for an int64 column", HelpName = "TYPE" };
-        var value = new Option<string?>("--default") { Description = "the default for later writes", HelpName = "VALUE" };
+        var name = CommandFactory.Text("--name", "NAME", "the new name; the former one stays usable");
+        var type = CommandFactory.Text("--type", "TYPE", "the wider type: decimal for an int64 column");
+        var value = CommandFactory.Text("--default", "VALUE", "the default for later writes");
         var none = new Option<bool>("--no-default") { Description = "remove the default" };
         var nullable = new Option<bool>("--nullable") { Description = "allow nulls" };
         var required = new Option<bool>("--required") { Description = "forbid nulls; an operation checks all rows" };

@@ -43,7 +43,7 @@ internal static class BackupCommands
     {
         var (database, backup, at, wait) = (cli.Database(), Backup(), At(), OperationCommands.Wait());
         var (tables, regions) = (Tables(), RegionLocations());
-        var based = new Option<string?>("--base") { Description = "write only the changes since this backup", HelpName = "NAME" };
+        var based = CommandFactory.Text("--base", "NAME", "write only the changes since this backup");
         return cli.New("create", "write a backup of a database as of one moment", session =>
         {
             var json = JsonText.Object(
@@ -124,7 +124,7 @@ internal static class BackupCommands
         },
     };
 
-    private static Option<string?> At() => new("--at") { Description = "the moment, as a version or an RFC 3339 time", HelpName = "TIME" };
+    private static Option<string?> At() => CommandFactory.Text("--at", "TIME", "the moment, as a version or an RFC 3339 time");
 
     private static Option<string[]> Tables() => Several("--table", "back up only this table", "TABLE");
 
@@ -132,7 +132,7 @@ internal static class BackupCommands
         Several("--region-location", "write the rows of a region to another location", "REGION=LOCATION");
 
     private static Option<string[]> Several(string name, string description, string form) =>
-        new(name) { Description = $"{description}; can be given several times", HelpName = form };
+        CommandFactory.Value<string[]>(name, form, $"{description}; can be given several times");
 
     private static JsonText? Pairs(CliSession session, Option<string[]> option)
     {

@@ -50,6 +50,13 @@ internal sealed class CommandFactory(CliHost host)
         return command;
     }
 
+    /// <summary>Creates an option with a value, which the help shows under a name such as <c>FILE</c>.</summary>
+    public static Option<T> Value<T>(string name, string valueName, string description) =>
+        new(name) { Description = description, HelpName = valueName };
+
+    /// <summary>Does the same for a text.</summary>
+    public static Option<string?> Text(string name, string valueName, string description) => Value<string?>(name, valueName, description);
+
     /// <summary>Creates an option whose value is one of some words.</summary>
     public static Option<string?> Choice(string name, string description, params string[] words)
     {

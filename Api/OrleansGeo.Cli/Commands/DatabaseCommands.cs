@@ -57,7 +57,7 @@ internal static class DatabaseCommands
     private static Command Change(CommandFactory cli)
     {
         var database = cli.Database();
-        var primary = new Option<string?>("--primary") { Description = "the new primary region", HelpName = "REGION" };
+        var primary = CommandFactory.Text("--primary", "REGION", "the new primary region");
         var (survive, placement, secondary, witness) = (Survive(), Placement(), Secondary(OrNone), Witness(OrNone));
         var wait = OperationCommands.Wait();
         return cli.New("change", "change the roles of regions, the survival goal or the placement of a database", session =>
@@ -139,29 +139,23 @@ internal static class DatabaseCommands
     private static Option<string?> Placement() => CommandFactory.Choice(
         "--placement", "default: every region has a replica; restricted: the replicas stay in the home region", "default", "restricted");
 
-    private static Option<string?> Secondary(string more) => new("--secondary")
-    {
-        Description = "the region that leads when the primary region is lost" + more,
-        HelpName = "REGION",
-    };
+    private static Option<string?> Secondary(string more) => CommandFactory.Text(
+        "--secondary", "REGION", "the region that leads when the primary region is lost" + more);
 
-    private static Option<string?> Witness(string more) => new("--witness")
-    {
-        Description = "a region that only votes, so that a database of two regions survives the loss of one" + more,
-        HelpName = "REGION",
-    };
+    private static Option<string?> Witness(string more) => CommandFactory.Text(
+        "--witness", "REGION", "a region that only votes, so that a database of two regions survives the loss of one" + more);
 
     private static void PrintList(TextWriter output, JsonElement root) =>
         TextTable.WriteItems(output, root.Items("databases"), ["name", new("primary", "primaryRegion"), "regions", "survive", "tables"]);
 
     /// <summary>Prints a database.</summary>
-    public static void Print(TextWriter output, JsonElement database) => TextTable.WritePairs(output, new[]
-    {
+    public static void Print(TextWriter output, JsonElement database) => TextTable.WriteGivenPairs(output,
+    [
         ("name", database.Text("name")), ("primary", database.Text("primaryRegion")), ("regions", database.Text("regions")),
         ("secondary", database.Text("secondaryRegion")), ("witness", database.Text("witnessRegion")), ("survive", database.Text("survive")),
         ("placement", database.Text("placement")),
         ("super regions", string.Join(
             "; ", database.Items("superRegions").Select(static region => $"{region.Text("name")}: {region.Text("regions")}"))),
         ("tables", database.Text("tables")),
-    }.Where(static pair => pair.Item2.Length > 0));
+    ]);
 }

@@ -29,7 +29,7 @@ internal static class DroppedDatabaseCommands
     public static Command Undrop(CommandFactory cli)
     {
         var database = cli.Database();
-        var name = new Option<string?>("--as") { Description = "bring it back under this name", HelpName = "NAME" };
+        var name = CommandFactory.Text("--as", "NAME", "bring it back under this name");
         return cli.New("undrop", "bring a dropped database back with its tables", session => session.AnswerAsync(
             RestRequest.Post(RestPath.Of("databases", session.Get(database), "undrop"), JsonText.Object(("name", session.Get(name)))),
             DatabaseCommands.Print), database, name);

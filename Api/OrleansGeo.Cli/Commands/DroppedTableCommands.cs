@@ -12,7 +12,7 @@ internal static class DroppedTableCommands
     public static IEnumerable<Command> Make(CommandFactory cli)
     {
         var (database, returning, purged) = (cli.Database(), cli.Table(), cli.Table());
-        var name = new Option<string?>("--as") { Description = "bring it back under this name", HelpName = "NAME" };
+        var name = CommandFactory.Text("--as", "NAME", "bring it back under this name");
         return
         [
             cli.New("dropped", "list the dropped tables that can still be read and brought back", session => session.AnswerAsync(

@@ -9,11 +9,8 @@ namespace OrleansGeo.Cli.Commands;
 /// <param name="prefix">The beginning of the names of the options.</param>
 internal sealed class ExpiryOptions(string prefix)
 {
-    private readonly Option<string?> _column = new($"{prefix}column")
-    {
-        Description = "rows expire at the time in this timestamp column; never if it is null",
-        HelpName = "COLUMN",
-    };
+    private readonly Option<string?> _column = CommandFactory.Text(
+        $"{prefix}column", "COLUMN", "rows expire at the time in this timestamp column; never if it is null");
 
     private readonly Option<long?> _after = new($"{prefix}after")
     {
@@ -74,12 +71,8 @@ internal static class ExpiryCommands
     public static Command DeleteRows(CommandFactory cli)
     {
         var (table, wait) = (cli.Table(), OperationCommands.Wait());
-        var prefix = new Option<string?>("--prefix")
-        {
-            Description = "only rows whose key begins with these values, separated by commas",
-            HelpName = "VALUES",
-        };
-        var where = new Option<string?>("--where") { Description = "only rows that match, as for 'geo scan'", HelpName = "CONDITIONS" };
+        var prefix = CommandFactory.Text("--prefix", "VALUES", "only rows whose key begins with these values, separated by commas");
+        var where = CommandFactory.Text("--where", "CONDITIONS", "only rows that match, as for 'geo scan'");
         var all = new Option<bool>("--all") { Description = "delete all rows of the table" };
         var yes = new Option<bool>("--yes") { Description = "on a terminal, do not count the rows and ask before deleting them" };
         return cli.New("delete-rows", "delete rows by prefix or conditions, in the background", async session =>

@@ -19,12 +19,12 @@ internal static class ExplainCommand
 
     private static void Print(TextWriter output, JsonElement explained)
     {
-        TextTable.WritePairs(output, new[]
-        {
+        TextTable.WriteGivenPairs(output,
+        [
             ("what", explained.Text("what")), ("from", $"{explained.Text("node")} in {explained.Text("region")}"),
             ("round trips", explained.Text("roundTrips")), ("time", explained.Has("ms") ? $"{Millis(explained)} ms" : "not measured yet"),
             ("why", explained.Text("why")), ("refused", explained.Text("obstacle")),
-        }.Where(static pair => pair.Item2.Length > 0));
+        ]);
         TextTable.AppendItems(
             output, explained.Items("steps"),
             [new("step", "what"), "range", "from", "to", new("round trips", "roundTrips"), new("ms", Millis)]);

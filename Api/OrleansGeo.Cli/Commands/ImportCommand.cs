@@ -16,12 +16,9 @@ internal static class ImportCommand
         var table = cli.Table();
         var file = new Argument<string>("FILE") { Description = "CSV, TSV, JSON Lines, JSON or .xlsx; - for standard input" };
         var given = new FileOptionSet();
-        var lines = new Option<string?>("--lines") { Description = "import only these lines, as in 17,20-25,100-", HelpName = "LINES" };
-        var run = new Option<string?>("--run")
-        {
-            Description = "import the same file again within 24 hours: its rows are written once for each NAME",
-            HelpName = "NAME",
-        };
+        var lines = CommandFactory.Text("--lines", "LINES", "import only these lines, as in 17,20-25,100-");
+        var run = CommandFactory.Text(
+            "--run", "NAME", "import the same file again within 24 hours: its rows are written once for each NAME");
         return cli.New("import", "write the rows of a file to a table", async session =>
         {
             var chosen = session.Get(lines) is not { } text ? LineSet.All : LineSet.Parse(text)

@@ -26,11 +26,8 @@ internal sealed class MoveCommand(CommandFactory cli)
     private readonly Option<bool> _partial = new("--partial") { Description = "leave out all objects that cannot arrive" };
     private readonly Option<int?> _jobs = CommandFactory.Number("--jobs", $"connections that copy or compare (default {DefaultJobs})");
 
-    private readonly Option<string[]> _leftOut = new("--leave-out")
-    {
-        Description = "an object to leave out, named as --check does, such as 'index public.by_tags'; also several",
-        HelpName = "OBJECT",
-    };
+    private readonly Option<string[]> _leftOut = CommandFactory.Value<string[]>(
+        "--leave-out", "OBJECT", "an object to leave out, named as --check does, such as 'index public.by_tags'; also several");
 
     private readonly Option<int?> _split = CommandFactory.Number(
         "--split-megabytes", $"copy a larger table in ranges, so that its copy can continue (default {DefaultSplitMegabytes})");
@@ -38,25 +35,18 @@ internal sealed class MoveCommand(CommandFactory cli)
     private readonly Option<int?> _warning = CommandFactory.Number(
         "--warn-megabytes", $"warn when the slot keeps so much log on the source (default {DefaultWarningMegabytes})");
 
-    private readonly Option<string?> _localities = new("--localities")
-    {
-        Description = "file with the localities of the tables. --check writes it if it is missing, by default as DATABASE.localities",
-        HelpName = "FILE",
-    };
+    private readonly Option<string?> _localities = CommandFactory.Text(
+        "--localities", "FILE",
+        "file with the localities of the tables. --check writes it if it is missing, by default as DATABASE.localities");
 
-    private readonly Option<string[]> _readers = new("--reader")
-    {
-        Description = "a user of the source that only reads, for whose sessions --finish does not wait; also several",
-        HelpName = "USER",
-    };
+    private readonly Option<string[]> _readers = CommandFactory.Value<string[]>(
+        "--reader", "USER", "a user of the source that only reads, for whose sessions --finish does not wait; also several");
 
-    private readonly Option<string[]> _addresses = new("--sql-address")
-    {
-        Description = $"SQL port of a node or load balancer, also several; by default port {TargetDatabase.DefaultPort} of each --url",
-        HelpName = "HOST:PORT",
-    };
+    private readonly Option<string[]> _addresses = CommandFactory.Value<string[]>(
+        "--sql-address", "HOST:PORT",
+        $"SQL port of a node or load balancer, also several; by default port {TargetDatabase.DefaultPort} of each --url");
 
-    private readonly Option<string?> _pgDump = new("--pg-dump") { Description = "the program pg_dump, if not on PATH", HelpName = "FILE" };
+    private readonly Option<string?> _pgDump = CommandFactory.Text("--pg-dump", "FILE", "the program pg_dump, if not on PATH");
 
     /// <summary>Creates <c>geo move</c>.</summary>
     public static Command Make(CommandFactory cli)

@@ -11,11 +11,8 @@ internal static class OpenTransactionCommands
     public static IEnumerable<Command> Make(CommandFactory cli) => [Begin(cli), Savepoint(cli), Rollback(cli), Commit(cli)];
 
     /// <summary>Creates the option of commands that read or write rows in an open transaction.</summary>
-    public static Option<string?> InTransaction() => new("--txn")
-    {
-        Description = "in the open transaction with this id, which 'geo txn begin' has printed",
-        HelpName = "ID",
-    };
+    public static Option<string?> InTransaction() => CommandFactory.Text(
+        "--txn", "ID", "in the open transaction with this id, which 'geo txn begin' has printed");
 
     /// <summary>Returns the path of an open transaction, or of something below it.</summary>
     public static string PathOf(string database, string id, params IEnumerable<string> below) =>
@@ -28,11 +25,7 @@ internal static class OpenTransactionCommands
             "--isolation", "serializable, or strict: transactions on different rows are also ordered as they were acknowledged",
             "serializable", "strict");
         var readOnly = new Option<bool>("--read-only") { Description = "refuse writes" };
-        var at = new Option<string?>("--at")
-        {
-            Description = "read the rows as they were at this time or version, from a replica nearby",
-            HelpName = "TIME",
-        };
+        var at = CommandFactory.Text("--at", "TIME", "read the rows as they were at this time or version, from a replica nearby");
         var idle = CommandFactory.Number("--idle-timeout-ms", "roll back after N milliseconds without a command; 30,000 unless given");
         return cli.New("begin", "begin a transaction over several commands, and print its id for their option --txn", session =>
         {
@@ -56,7 +49,7 @@ internal static class OpenTransactionCommands
     private static Command Rollback(CommandFactory cli)
     {
         var (database, id) = (cli.Database(), Id());
-        var to = new Option<string?>("--to") { Description = "undo only what was written after this savepoint", HelpName = "NAME" };
+        var to = CommandFactory.Text("--to", "NAME", "undo only what was written after this savepoint");
         return cli.New("rollback", "end an open transaction without its writes", session => session.AnswerAsync(
             RestRequest.Post(PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(("to", session.Get(to))))),
             database, id, to);

@@ -81,8 +81,7 @@ internal static class OperationCommands
                 session.Show(reply, Print);
                 if (operation.Text("state") == "failed")
                 {
-                    var reason = operation.Has("index") ? operation.GetProperty("index").Text("failure") : operation.Text("failure");
-                    throw new CommandFailedException(ExitCodes.Failed, $"the operation failed: {reason}");
+                    throw new CommandFailedException(ExitCodes.Failed, $"the operation failed: {FailureOf(operation)}");
                 }
 
                 return;
@@ -114,54 +113,33 @@ internal static class OperationCommands
     private static void PrintList(TextWriter output, JsonElement root) =>
         TextTable.WriteItems(output, root.Items("operations"), ["id", "state", "begun", new("progress", Progress), "what"]);
 
-    private static void Print(TextWriter output, JsonElement operation)
-    {
-        var pairs = new List<(string, string)>
-        {
-            ("id", operation.Text("id")), ("what", operation.Text("what")), ("state", operation.Text("state")),
-            ("begun", operation.Text("begun")), ("progress", Progress(operation)),
-        };
-        Add("ended", operation.Text("ended"));
-        Add("waits", operation.Text("waits"));
-        foreach (var lost in operation.Items("lost"))
-        {
-            Add(
-                "no quorum",
-                $"range {lost.Text("range")} of {lost.Text("table")}: {lost.Text("gone")} of {lost.Text("voters")} do not answer");
-        }
+    private static void Print(TextWriter output, JsonElement operation) => TextTable.WriteGivenPairs(output,
+    [
+        ("id", operation.Text("id")), ("what", operation.Text("what")), ("state", operation.Text("state")),
+        ("begun", operation.Text("begun")), ("progress", Progress(operation)), ("ended", operation.Text("ended")),
+        ("waits", operation.Text("waits")),
+        .. operation.Items("lost").Select(DescribeLost),
+        .. operation.Items("startedAnew").SelectMany(DescribeRebuilt),
+        ("failure", FailureOf(operation)),
+        .. operation.Has("index") ? operation.GetProperty("index").Items("findings").Select(DescribeFinding) : [],
+    ]);
 
-        foreach (var range in operation.Items("startedAnew"))
-        {
-            Add("rebuilt", $"range {range.Text("range")} of {range.Text("table")}, complete up to {TimeOr(range, "completeUpTo")}; "
-                + $"later writes up to {range.Text("at")} may be missing");
-            foreach (var left in range.Items("leftBehind"))
-            {
-                Add("left behind", $"{left.Text("node")} returned with {left.Text("writes")} writes that the range lacks");
-            }
-        }
+    private static (string, string) DescribeLost(JsonElement lost) =>
+        ("no quorum", $"range {lost.Text("range")} of {lost.Text("table")}: {lost.Text("gone")} of {lost.Text("voters")} do not answer");
 
-        Add("failure", operation.Has("index") ? "" : operation.Text("failure"));
-        if (operation.Has("index"))
-        {
-            var index = operation.GetProperty("index");
-            Add("failure", index.Text("failure"));
-            foreach (var finding in index.Items("findings"))
-            {
-                var other = finding.Text("other") is { Length: > 0 } key ? $" and {key}" : "";
-                Add(finding.Text("fault"), finding.Text("key") + other);
-            }
-        }
+    private static IEnumerable<(string, string)> DescribeRebuilt(JsonElement range) =>
+    [
+        ("rebuilt", $"range {range.Text("range")} of {range.Text("table")}, complete up to {TimeOr(range, "completeUpTo")}; "
+            + $"later writes up to {range.Text("at")} may be missing"),
+        .. range.Items("leftBehind").Select(static left =>
+            ("left behind", $"{left.Text("node")} returned with {left.Text("writes")} writes that the range lacks")),
+    ];
 
-        TextTable.WritePairs(output, pairs);
+    private static (string, string) DescribeFinding(JsonElement finding) =>
+        (finding.Text("fault"), finding.Text("key") + (finding.Text("other") is { Length: > 0 } key ? $" and {key}" : ""));
 
-        void Add(string name, string value)
-        {
-            if (value.Length > 0)
-            {
-                pairs.Add((name, value));
-            }
-        }
-    }
+    private static string FailureOf(JsonElement operation) =>
+        (operation.Has("index") ? operation.GetProperty("index") : operation).Text("failure");
 
     private static string TimeOr(JsonElement range, string member) => range.Has(member) ? range.Text(member) : "an unknown time";
 

@@ -10,17 +10,11 @@ internal sealed class PlacementOptions
 {
     private const string Regional = "regional";
 
-    private readonly Option<string?> _locality = new("--locality")
-    {
-        Description = "where rows live: regional, global, regional-by-row, or the locality in JSON as in docs/rest.md",
-        HelpName = "LOCALITY",
-    };
+    private readonly Option<string?> _locality = CommandFactory.Text(
+        "--locality", "LOCALITY", "where rows live: regional, global, regional-by-row, or the locality in JSON as in docs/rest.md");
 
-    private readonly Option<string?> _home = new("--home")
-    {
-        Description = "the home region of a regional table; by default the primary region of the database",
-        HelpName = "REGION",
-    };
+    private readonly Option<string?> _home = CommandFactory.Text(
+        "--home", "REGION", "the home region of a regional table; by default the primary region of the database");
 
     private readonly Option<string?> _survive = CommandFactory.Choice(
         "--survive", "what the table survives: the loss of any zone or region; default: as its database", "zone", "region", "default");

@@ -33,16 +33,11 @@ internal static class ProfileCommands
     private static Command Add(CommandFactory cli, CliHost host)
     {
         var name = new Argument<string>("NAME") { Description = "name of the profile" };
-        var keyFile = new Option<string?>("--key-file")
-        {
-            Description = "file with the API key; it is read again for each command, so that the key can be replaced",
-            HelpName = "FILE",
-        };
-        var command = new Option<string?>("--token-command")
-        {
-            Description = "line of the shell that prints a token; it is run for each command, and again when the token has expired",
-            HelpName = "COMMAND",
-        };
+        var keyFile = CommandFactory.Text(
+            "--key-file", "FILE", "file with the API key; it is read again for each command, so that the key can be replaced");
+        var command = CommandFactory.Text(
+            "--token-command", "COMMAND",
+            "line of the shell that prints a token; it is run for each command, and again when the token has expired");
         return cli.New("add", "add a profile with the addresses of --url, or replace it", session =>
         {
             var urls = session.GivenUrls;

@@ -8,11 +8,8 @@ internal sealed class ReadOptions
     private readonly Option<int?> _maxAge =
         CommandFactory.Number("--max-age-ms", "allow rows that are up to N milliseconds old, so that a replica nearby can answer");
 
-    private readonly Option<string?> _at = new("--at")
-    {
-        Description = "read the rows as they were at a time (RFC 3339) or version, by default up to 25 hours ago",
-        HelpName = "TIME",
-    };
+    private readonly Option<string?> _at = CommandFactory.Text(
+        "--at", "TIME", "read the rows as they were at a time (RFC 3339) or version, by default up to 25 hours ago");
 
     /// <summary>All options, to add to a command.</summary>
     public IEnumerable<Symbol> All => [_maxAge, _at];

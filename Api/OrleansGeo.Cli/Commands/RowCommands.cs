@@ -47,17 +47,10 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
         var words = hasValues
             ? Words("KEY COLUMN=VALUE", $"the key, one argument for each key column; then {Values}")
             : Words("KEY", "the key; one argument for each key column");
-        var ifVersion = new Option<string?>("--if-version")
-        {
-            Description = "write only if the row has this version, as -v shows it; * for any",
-            HelpName = "VERSION",
-        };
+        var ifVersion = CommandFactory.Text("--if-version", "VERSION", "write only if the row has this version, as -v shows it; * for any");
         var ifAbsent = new Option<bool>("--if-absent") { Description = "write only if the row does not exist" };
-        var idempotencyKey = new Option<string?>("--idempotency-key")
-        {
-            Description = "all writes with the same key take effect once, so that a script can repeat the command",
-            HelpName = "KEY",
-        };
+        var idempotencyKey = CommandFactory.Text(
+            "--idempotency-key", "KEY", "all writes with the same key take effect once, so that a script can repeat the command");
         var transaction = OpenTransactionCommands.InTransaction();
         return cli.New(name, description, async session =>
         {

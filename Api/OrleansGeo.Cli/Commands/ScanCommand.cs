@@ -58,17 +58,14 @@ internal static class ScanCommand
     /// <summary>Creates the options that choose rows and columns. Their names are those of the query parameters.</summary>
     public static Option<string?>[] Filters() =>
     [
-        Text("--prefix", "only rows whose key begins with these values, separated by commas", "VALUES"),
-        Text("--from", "the first key, inclusive", "VALUES"),
-        Text("--to", "the last key, exclusive", "VALUES"),
-        Text("--where", "conditions, as in \"total>=50,(city='Oslo' or city is null)\"", "CONDITIONS"),
-        Text("--columns", "the columns to list, separated by commas", "COLUMNS"),
-        Text("--index", "scan by this index instead of the key", "INDEX"),
-        Text("--region", "only rows whose home is this region, in a table that is regional by row", "REGION"),
+        CommandFactory.Text("--prefix", "VALUES", "only rows whose key begins with these values, separated by commas"),
+        CommandFactory.Text("--from", "VALUES", "the first key, inclusive"),
+        CommandFactory.Text("--to", "VALUES", "the last key, exclusive"),
+        CommandFactory.Text("--where", "CONDITIONS", "conditions, as in \"total>=50,(city='Oslo' or city is null)\""),
+        CommandFactory.Text("--columns", "COLUMNS", "the columns to list, separated by commas"),
+        CommandFactory.Text("--index", "INDEX", "scan by this index instead of the key"),
+        CommandFactory.Text("--region", "REGION", "only rows whose home is this region, in a table that is regional by row"),
     ];
-
-    private static Option<string?> Text(string name, string description, string help) =>
-        new(name) { Description = description, HelpName = help };
 
     private static RestRequest Explain(TableName name, string query, string? consistency) => RestRequest.Post(
         RestPath.Of("explain"),

@@ -19,13 +19,10 @@ internal static class SqlCommand
             Description = "the statements, as one transaction; by default a script from the standard input, or a shell on a terminal",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var parameters = new Option<string[]>("--parameter") { Description = "the value of $1; repeat it for $2", HelpName = "VALUE" };
+        var parameters = CommandFactory.Value<string[]>("--parameter", "VALUE", "the value of $1; repeat it for $2");
         var timeout = CommandFactory.Number("--timeout-ms", $"the time for each request; {DefaultTimeoutMs} by default, at most 12 hours");
-        var key = new Option<string?>("--idempotency-key")
-        {
-            Description = "execute the argument SQL once, however often the command is repeated with this key",
-            HelpName = "KEY",
-        };
+        var key = CommandFactory.Text(
+            "--idempotency-key", "KEY", "execute the argument SQL once, however often the command is repeated with this key");
         return cli.New("sql", "run statements of SQL, or open a shell for them", async session =>
         {
             var given = session.Get(text);

@@ -60,11 +60,8 @@ internal static class TableCommands
     private static Command Change(CommandFactory cli)
     {
         var (table, placement, wait) = (cli.Table(), new PlacementOptions(), OperationCommands.Wait());
-        var columns = new Option<string[]>("--add-column")
-        {
-            Description = $"add a column, given as {ColumnText.Form}; can be given several times",
-            HelpName = "COLUMN",
-        };
+        var columns = CommandFactory.Value<string[]>(
+            "--add-column", "COLUMN", $"add a column, given as {ColumnText.Form}; can be given several times");
         return cli.New("change", "add columns to a table, or change where its rows live", session =>
         {
             var added = Array.ConvertAll(session.Get(columns) ?? [], ColumnText.ToJson);
@@ -114,13 +111,13 @@ internal static class TableCommands
     /// <summary>Prints a table with its columns and indexes.</summary>
     public static void Print(TextWriter output, JsonElement table)
     {
-        TextTable.WritePairs(output, new[]
-        {
+        TextTable.WriteGivenPairs(output,
+        [
             ("table", $"{table.Text("database")}.{table.Text("name")}"), ("key", table.Text("primaryKey")),
             ("locality", PlacementOptions.Describe(table)), ("home", table.Text("homeRegion")), ("survive", table.Text("effectiveSurvive")),
             ("failover", table.Text("failover")), ("former names", table.Text("formerNames")),
             ("rows expire", ExpiryOptions.Describe(table)), ("keep versions", KeepVersionsCommand.Describe(table)),
-        }.Where(static pair => pair.Item2.Length > 0));
+        ]);
         TextTable.AppendItems(output, table.Items("columns"),
         [
             new("column", static column => WithFormer(column, "name", "formerNames")),

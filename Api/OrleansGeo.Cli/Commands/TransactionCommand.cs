@@ -16,11 +16,8 @@ internal static class TransactionCommand
         {
             Description = "the transaction in JSON, with its reads, conditions and writes as in docs/rest.md; - for standard input",
         };
-        var key = new Option<string?>("--idempotency-key")
-        {
-            Description = "all transactions with the same key take effect once, so that a script can repeat the command",
-            HelpName = "KEY",
-        };
+        var key = CommandFactory.Text(
+            "--idempotency-key", "KEY", "all transactions with the same key take effect once, so that a script can repeat the command");
         return cli.New("txn", "execute a transaction: all of it happens, or nothing", async session =>
         {
             var (name, json) = (session.Get(database), await ReadAsync(session, session.Get(file)));

@@ -6,7 +6,9 @@ internal static class CostText
     /// <summary>Describes the node that answered and the round trips between regions that the request has cost.</summary>
     public static string Of(RestReply reply)
     {
-        var (trips, time, path) = Cost(reply);
+        // The header has the form 1;ms=66;path=us-east1>us-west1.
+        var parts = (reply.Header("Geo-Rtt") ?? "0").Split(';');
+        var (trips, time, path) = (parts[0], Value("ms="), Value("path="));
         var node = reply.ServedBy?.Replace(";region=", " in ", StringComparison.Ordinal);
         var by = node is null ? "answered" : $"answered by {node}";
         var version = reply.Header("ETag") is { } tag ? $"; version {tag.Trim('"')}" : "";
@@ -17,13 +19,6 @@ internal static class CostText
             _ => $"{trips} round trips between regions, {time} ms ({path})",
         };
         return $"{by}; {cost}{version}";
-    }
-
-    // The header has the form 1;ms=66;path=us-east1>us-west1.
-    private static (string Trips, string Time, string Path) Cost(RestReply reply)
-    {
-        var parts = (reply.Header("Geo-Rtt") ?? "0").Split(';');
-        return (parts[0], Value("ms="), Value("path="));
 
         string Value(string name) => parts.FirstOrDefault(part => part.StartsWith(name, StringComparison.Ordinal))?[name.Length..] ?? "?";
     }

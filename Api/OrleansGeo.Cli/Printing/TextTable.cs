@@ -52,22 +52,13 @@ internal sealed class TextTable(params string[] columns)
     public static void WritePairs(TextWriter output, IEnumerable<(string Name, string Value)> pairs) =>
         Write(output, [.. pairs.Select(static pair => new[] { pair.Name, pair.Value })]);
 
+    /// <summary>Does the same, but leaves out the names whose value is empty.</summary>
+    public static void WriteGivenPairs(TextWriter output, IEnumerable<(string Name, string Value)> pairs) =>
+        WritePairs(output, pairs.Where(static pair => pair.Value.Length > 0));
+
     private static void Write(TextWriter output, string[][] rows)
     {
-        if (rows.Length == 0)
-        {
-            return;
-        }
-
-        var widths = new int[rows[0].Length];
-        foreach (var row in rows)
-        {
-            for (var i = 0; i < widths.Length; i++)
-            {
-                widths[i] = Math.Max(widths[i], row[i].Length);
-            }
-        }
-
+        int[] widths = [.. rows.FirstOrDefault([]).Select((_, i) => rows.Max(row => row[i].Length))];
         foreach (var row in rows)
         {
             output.WriteLine(string.Join(Gap, row.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd());
