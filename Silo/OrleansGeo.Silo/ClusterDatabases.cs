@@ -70,14 +70,8 @@ internal static class ClusterDatabases
     /// <exception cref="SiloRefusedException">The databases are not valid.</exception>
     public static IReadOnlyList<string> Several(string[] clustering)
     {
-        var wrong = clustering.Length < 2
-            ? [$"--clustering is required: at least three databases, each as {Form}."]
-            : Wrong(clustering).ToArray();
-        if (wrong.Length > 0)
-        {
-            throw new SiloRefusedException(wrong);
-        }
-
+        SiloRefusedException.ThrowIfAny(
+            clustering.Length < 2 ? [$"--clustering is required: at least three databases, each as {Form}."] : Wrong(clustering));
         return clustering;
     }
 

@@ -95,11 +95,7 @@ internal static class DevCommand
                 $"The cluster in {folder} has the region {node.Region}; leave out --region, or use another --data.");
         }
 
-        if (settings.Wrong().ToArray() is [_, ..] wrong)
-        {
-            throw new SiloRefusedException(wrong);
-        }
-
+        SiloRefusedException.ThrowIfAny(settings.Wrong());
         if (isNew)
         {
             CreateEmpty(folder);

@@ -34,4 +34,14 @@ internal static class ExitCodes
 }
 
 /// <summary>The process cannot start with its settings. The message is for the user and has one line per problem.</summary>
-internal sealed class SiloRefusedException(params IEnumerable<string> wrong) : NodeRefusedException(wrong);
+internal sealed class SiloRefusedException(params IEnumerable<string> wrong) : NodeRefusedException(wrong)
+{
+    /// <summary>Refuses if there is a problem.</summary>
+    public static void ThrowIfAny(IEnumerable<string> wrong)
+    {
+        if (wrong.ToArray() is [_, ..] found)
+        {
+            throw new SiloRefusedException(found);
+        }
+    }
+}

@@ -44,12 +44,7 @@ internal static class InitCommand
 
     private static async Task RunAsync(string path, string? id, string[] seeds, string[] clustering, string[] storages, bool wait)
     {
-        var wrong = ClusterDatabases.Wrong(clustering).Concat(GrainStorages.Wrong(storages)).ToArray();
-        if (wrong.Length > 0)
-        {
-            throw new SiloRefusedException(wrong);
-        }
-
+        SiloRefusedException.ThrowIfAny([.. ClusterDatabases.Wrong(clustering), .. GrainStorages.Wrong(storages)]);
         var cluster = seeds.Length > 0 ? New(path, id, seeds) : Existing(path, id, clustering.Length + storages.Length);
         if (seeds.Length > 0 && clustering.Length == 0)
         {

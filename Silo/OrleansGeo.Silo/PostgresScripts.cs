@@ -21,6 +21,10 @@ internal static class PostgresScripts
     public static Task<T> AskAsync<T>(string connectionString, Func<NpgsqlDataSource, CancellationToken, Task<T>> ask) =>
         PostgresCall.RunAsync(connectionString, s_queryTimeout, ask, CancellationToken.None);
 
+    /// <summary>Runs a short statement with parameters in the same way, and returns its first value; null without a row.</summary>
+    public static Task<object?> QueryAsync(string connectionString, string statement, params string[] values) =>
+        AskAsync(connectionString, (source, stop) => QueryAsync(source, statement, values, stop));
+
     /// <summary>Checks that a database answers a query.</summary>
     /// <param name="connectionString">The database.</param>
     /// <param name="query">The query.</param>
@@ -32,12 +36,7 @@ internal static class PostgresScripts
     {
         try
         {
-            var answer = await AskAsync(connectionString, async (source, stop) =>
-            {
-                await using var command = source.CreateCommand(query);
-                return await command.ExecuteScalarAsync(stop);
-            });
-            return answer ?? throw new SiloRefusedException(missing);
+            return await QueryAsync(connectionString, query) ?? throw new SiloRefusedException(missing);
         }
         catch (PostgresException none) when (none.SqlState == PostgresErrorCodes.UndefinedTable)
         {
@@ -81,18 +80,23 @@ internal static class PostgresScripts
     private static async Task<bool> HasOtherStatementsAsync(
         NpgsqlDataSource source, StatementScript script, CancellationToken cancellation)
     {
-        await using var command = source.CreateCommand(
-            "SELECT EXISTS (SELECT FROM orleansquery WHERE querykey = $1 AND position($2 IN querytext) = 0)");
-        command.Parameters.AddWithValue(script.Key);
-        command.Parameters.AddWithValue(script.Table);
+        const string Query = "SELECT EXISTS (SELECT FROM orleansquery WHERE querykey = $1 AND position($2 IN querytext) = 0)";
         try
         {
-            return await command.ExecuteScalarAsync(cancellation) is true;
+            return await QueryAsync(source, Query, [script.Key, script.Table], cancellation) is true;
         }
         catch (PostgresException none) when (none.SqlState == PostgresErrorCodes.UndefinedTable)
         {
             return false;
         }
+    }
+
+    private static async Task<object?> QueryAsync(
+        NpgsqlDataSource source, string statement, string[] values, CancellationToken cancellation)
+    {
+        await using var command = source.CreateCommand(statement);
+        Array.ForEach(values, value => command.Parameters.AddWithValue(value));
+        return await command.ExecuteScalarAsync(cancellation);
     }
 
     private static async Task<T> ChangeAsync<T>(

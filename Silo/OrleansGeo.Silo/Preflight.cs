@@ -25,12 +25,7 @@ internal static class Preflight
     public static async Task<ClusterSeed> CheckAsync(SiloSettings settings, TimeProvider? time = null)
     {
         time ??= TimeProvider.System;
-        var wrong = settings.Wrong().ToArray();
-        if (wrong.Length > 0)
-        {
-            throw new SiloRefusedException(wrong);
-        }
-
+        SiloRefusedException.ThrowIfAny(settings.Wrong());
         settings.Security.Check(time.GetUtcNow());
         if (settings.AuditLog is { } audit && AuditFile.Check(audit) is { } reason)
         {

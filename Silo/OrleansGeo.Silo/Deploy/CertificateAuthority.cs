@@ -10,6 +10,9 @@ internal sealed class CertificateAuthority(X509Certificate2 root) : IDisposable
 {
     private const int SerialBytes = 16;
 
+    private static readonly (CertificateUses Use, string Oid)[] s_uses =
+        [(CertificateUses.Server, "1.3.6.1.5.5.7.3.1"), (CertificateUses.Client, "1.3.6.1.5.5.7.3.2")];
+
     /// <summary>The certificate of the authority, in PEM.</summary>
     public string Certificate => root.ExportCertificatePem();
 
@@ -85,19 +88,6 @@ internal sealed class CertificateAuthority(X509Certificate2 root) : IDisposable
 
     public void Dispose() => root.Dispose();
 
-    private static OidCollection OidsOf(CertificateUses uses)
-    {
-        var oids = new OidCollection();
-        if (uses.HasFlag(CertificateUses.Server))
-        {
-            oids.Add(new Oid("1.3.6.1.5.5.7.3.1"));
-        }
-
-        if (uses.HasFlag(CertificateUses.Client))
-        {
-            oids.Add(new Oid("1.3.6.1.5.5.7.3.2"));
-        }
-
-        return oids;
-    }
+    private static OidCollection OidsOf(CertificateUses uses) =>
+        [.. s_uses.Where(one => uses.HasFlag(one.Use)).Select(static one => new Oid(one.Oid))];
 }

@@ -57,11 +57,7 @@ internal sealed class DescriptionReader
     {
         var reader = new DescriptionReader(path);
         var description = reader.Cluster(reader._source.Load());
-        if (reader._source.Errors.Count > 0)
-        {
-            throw new SiloRefusedException(reader._source.Errors);
-        }
-
+        SiloRefusedException.ThrowIfAny(reader._source.Errors);
         return description;
     }
 

@@ -41,7 +41,7 @@ internal sealed class FirstStartRows(IReadOnlyList<MembershipDatabase> databases
         {
             if (await IsUsableAsync(database) is { } isUsable)
             {
-                return (isUsable && await RunAsync(database, RowQuery, clusterId, seed) is true, null);
+                return (isUsable && await PostgresScripts.QueryAsync(database.ConnectionString, RowQuery, clusterId, seed) is true, null);
             }
 
             return (null, $"{ControlDatabases.Called(database)} lacks the cluster file, which 'geo-silo init' writes");
@@ -58,7 +58,7 @@ internal sealed class FirstStartRows(IReadOnlyList<MembershipDatabase> databases
         {
             if (await IsUsableAsync(database) == true)
             {
-                await RunAsync(database, Deletion, clusterId, seed);
+                await PostgresScripts.QueryAsync(database.ConnectionString, Deletion, clusterId, seed);
             }
 
             return null;
@@ -74,21 +74,13 @@ internal sealed class FirstStartRows(IReadOnlyList<MembershipDatabase> databases
     {
         try
         {
-            return await RunAsync(database, UsableQuery, clusterId) as bool?;
+            return await PostgresScripts.QueryAsync(database.ConnectionString, UsableQuery, clusterId) as bool?;
         }
         catch (PostgresException missing) when (missing.SqlState == PostgresErrorCodes.UndefinedTable)
         {
             return null;
         }
     }
-
-    private static Task<object?> RunAsync(MembershipDatabase database, string statement, params string[] values) =>
-        PostgresScripts.AskAsync(database.ConnectionString, async (source, stop) =>
-        {
-            await using var command = source.CreateCommand(statement);
-            Array.ForEach(values, value => command.Parameters.AddWithValue(value));
-            return await command.ExecuteScalarAsync(stop);
-        });
 
     private static string Describe(MembershipDatabase database, Exception failure) =>
         $"{ControlDatabases.Called(database)}: {PostgresScripts.ReasonOf(failure)}";
