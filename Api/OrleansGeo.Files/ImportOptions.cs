@@ -200,20 +200,12 @@ internal sealed class ImportOptions
     private ImmutableArray<string> List(string name) =>
         _given(name) is { } text ? [.. QuotedNames.Split(text, ',').Select(static one => one.Trim())] : [];
 
-    private long? ReadLine(string name)
+    private long? ReadLine(string name) => _given(name) switch
     {
-        if (_given(name) is not { } text)
-        {
-            return null;
-        }
-
-        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var line) || line <= 0)
-        {
-            throw Wrong(name, "use the number of a line; the first line is 1");
-        }
-
-        return line;
-    }
+        null => null,
+        var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 => line,
+        _ => throw Wrong(name, "use the number of a line; the first line is 1"),
+    };
 
     private FileZone? ReadZone()
     {
@@ -247,13 +239,9 @@ internal sealed class ImportOptions
         _ => throw Wrong("delimiter", "use one character other than a quote or a space, or comma, semicolon, tab, pipe or space"),
     };
 
-    private (string, DatumType) ReadType(string text)
+    private (string, DatumType) ReadType(string text) => QuotedNames.Split(text, ':') switch
     {
-        if (QuotedNames.Split(text, ':') is not [var name, var word] || ColumnType.Find(word) is not { } found)
-        {
-            throw Wrong("types", $"use NAME:TYPE with the types {string.Join(", ", ColumnType.All.Select(static type => type.Name))}");
-        }
-
-        return (QuotedNames.Unquote(name), found.Type);
-    }
+        [var name, var word] when ColumnType.Find(word) is { } found => (QuotedNames.Unquote(name), found.Type),
+        _ => throw Wrong("types", $"use NAME:TYPE with the types {string.Join(", ", ColumnType.All.Select(static type => type.Name))}"),
+    };
 }

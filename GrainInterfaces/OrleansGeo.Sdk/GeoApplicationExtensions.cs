@@ -69,15 +69,11 @@ public static class GeoApplicationExtensions
     }
 
     // Returns the region.
-    private static string? Connect(IServiceCollection services, string text)
+    private static string? Connect(IServiceCollection services, string text) => HostConnection.Add(services, text) switch
     {
-        if (HostConnection.Add(services, text) is not { Database: not null } connection)
-        {
-            throw GeoConnectionString.Wrong("Database is missing");
-        }
-
-        return connection.Region;
-    }
+        { Database: not null } connection => connection.Region,
+        _ => throw GeoConnectionString.Wrong("Database is missing"),
+    };
 
     private static ISiloBuilder AddProviders(ISiloBuilder silo, string? region, GeoTopology topology)
     {

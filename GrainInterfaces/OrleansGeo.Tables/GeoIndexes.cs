@@ -38,12 +38,8 @@ public static class GeoIndexes
         {
             var found = await requests.RunAsync(
                 (store, options, token) => store.GetTableAsync(name, ReadBound.Strong, options, token), null, null, cancellation);
-            if (found.Error is { } unread)
-            {
-                throw GeoException.Of(unread, found.Meta, null);
-            }
-
-            var position = found.Value!.Spec.Indexes.Select(static one => one.Name).ToList().IndexOf(index.Name);
+            var definition = RequestLoop.ValueOf(found, null);
+            var position = definition.Spec.Indexes.Select(static one => one.Name).ToList().IndexOf(index.Name);
             if (position < 0)
             {
                 var ended = await database.Client.AwaitAsync(await AddIndexAsync(database, table, index, cancellation), cancellation);
@@ -56,7 +52,7 @@ public static class GeoIndexes
                 throw GeoException.Of(new(GeoErrorKind.Unprocessable, "index-not-added", why), found.Meta, null);
             }
 
-            var existing = found.Value.Spec.Indexes[position];
+            var existing = definition.Spec.Indexes[position];
             if (existing.Unique != index.Unique || !HaveSameColumns(existing, index)
                 || !existing.Storing.AsSpan().SequenceEqual(index.Storing.AsSpan()))
             {
@@ -65,7 +61,7 @@ public static class GeoIndexes
                     found.Meta, null);
             }
 
-            if (found.Value.IndexStates[position].Phase == IndexPhase.Ready)
+            if (definition.IndexStates[position].Phase == IndexPhase.Ready)
             {
                 return;
             }

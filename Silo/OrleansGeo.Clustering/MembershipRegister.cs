@@ -85,15 +85,7 @@ public sealed partial class MembershipRegister : IAsyncDisposable
     // The seed must be truly random: two instances of a proposer with the same identity could mistake each other's ballots for their own.
     private static ulong RandomSeed() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-    private static MembershipTable TableOf(TableOutcome read)
-    {
-        if (read is not TableOutcome.Done done)
-        {
-            throw Failed(read);
-        }
-
-        return done.Table;
-    }
+    private static MembershipTable TableOf(TableOutcome read) => (read as TableOutcome.Done ?? throw Failed(read)).Table;
 
     private static MembershipUnavailableException Failed(TableOutcome outcome) => outcome switch
     {
@@ -101,4 +93,8 @@ public sealed partial class MembershipRegister : IAsyncDisposable
         TableOutcome.Unknown unknown => new($"It is unknown whether the membership was changed: {unknown.Reason}.", true),
         _ => throw new InvalidOperationException($"unexpected outcome: {outcome}"),
     };
+
+    [LoggerMessage(
+        1, LogLevel.Error, "Membership database {Database} is excluded until an operator fixes the problem ({Kind}): it {Reason}")]
+    private static partial void DatabaseRefused(ILogger logger, string database, RefusalKind kind, string reason);
 }

@@ -138,15 +138,11 @@ internal static class BackupCommands
     {
         return session.Get(option) is [_, ..] pairs ? JsonText.Object(Array.ConvertAll(pairs, Split)) : null;
 
-        (string, object?) Split(string pair)
+        (string, object?) Split(string pair) => pair.Split('=', 2) switch
         {
-            if (pair.Split('=', 2) is not [var key, var value])
-            {
-                throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{pair}'");
-            }
-
-            return (key, value);
-        }
+            [var key, var value] => (key, value),
+            _ => throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{pair}'"),
+        };
     }
 
     private static string[]? Stored(string[]? tables) => tables is [_, ..] ? Array.ConvertAll(tables, TableName.StoredOf) : null;

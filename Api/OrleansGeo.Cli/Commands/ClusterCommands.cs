@@ -58,11 +58,8 @@ internal static class ClusterCommands
     private static async Task<string> KeyAsync(CliSession session, string id, string[] words)
     {
         var ranges = (await session.SendAsync(RestRequest.Get(RestPath.Of("ranges")))).Json.Items("ranges");
-        if (TableName.Parse(ranges.FirstOrDefault(range => range.Text("id") == id).Name("table")) is not { } table)
-        {
-            throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
-        }
-
+        var table = TableName.Parse(ranges.FirstOrDefault(range => range.Text("id") == id).Name("table"))
+            ?? throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
         var schema = await TableSchema.ReadAsync(session, table);
         return JsonText.Object(("at", schema.ReadKey(words)));
     }

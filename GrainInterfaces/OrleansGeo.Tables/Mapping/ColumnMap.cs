@@ -64,15 +64,11 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
         }
     }
 
-    public override Datum WriteObject(object value)
+    public override Datum WriteObject(object value) => value switch
     {
-        if (value is not TValue typed)
-        {
-            throw Wrong($"cannot be compared with a value of the type {value.GetType().Name}");
-        }
-
-        return Write(typed);
-    }
+        TValue typed => Write(typed),
+        _ => throw Wrong($"cannot be compared with a value of the type {value.GetType().Name}"),
+    };
 
     /// <summary>
     /// Converts the value of the property to that of the column. Throws <see cref="GeoMappingException"/> if that is not possible.

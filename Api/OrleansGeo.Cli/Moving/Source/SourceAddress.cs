@@ -147,16 +147,12 @@ internal sealed partial class SourceAddress
     }
 
     // The name of an unknown parameter is not shown: it may be the rest of a password that has a question mark.
-    private static (string Name, string? Value) ParseParameter(string parameter)
+    private static (string Name, string? Value) ParseParameter(string parameter) => parameter.Split('=', 2) switch
     {
-        if (parameter.Split('=', 2) is [var name, var value] && Array.Exists(s_parameters, one => one.Name == name))
-        {
-            return (name, Uri.UnescapeDataString(value));
-        }
-
-        throw CommandFailedException.Usage(
-            $"SOURCE can have only these parameters: {string.Join(", ", s_parameters.Select(static one => one.Name))}");
-    }
+        [var name, var value] when Array.Exists(s_parameters, one => one.Name == name) => (name, Uri.UnescapeDataString(value)),
+        _ => throw CommandFailedException.Usage(
+            $"SOURCE can have only these parameters: {string.Join(", ", s_parameters.Select(static one => one.Name))}"),
+    };
 
     private IEnumerable<(string Host, int Port)> ReadHosts()
     {

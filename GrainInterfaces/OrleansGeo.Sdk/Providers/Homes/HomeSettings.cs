@@ -29,15 +29,12 @@ internal sealed record HomeSettings(bool InKey, int FollowAfter, string Storage)
 
     /// <summary>Returns the region with which the key of a grain begins.</summary>
     /// <exception cref="ArgumentException">The key does not begin with a region.</exception>
-    public static string RegionInKey(GrainId grain)
+    public static string RegionInKey(GrainId grain) => grain.Key.ToString()!.Split('/', 2) switch
     {
-        if (grain.Key.ToString()!.Split('/', 2) is not [{ Length: > 0 } region, _])
-        {
-            throw new ArgumentException($"The key of {grain} must begin with a region and a slash, as in europe-west1/ann.", nameof(grain));
-        }
-
-        return region;
-    }
+        [{ Length: > 0 } region, _] => region,
+        _ => throw new ArgumentException(
+            $"The key of {grain} must begin with a region and a slash, as in europe-west1/ann.", nameof(grain)),
+    };
 
     public void WriteTo(Dictionary<string, string> properties)
     {
