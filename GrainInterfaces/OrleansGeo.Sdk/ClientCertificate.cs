@@ -14,7 +14,6 @@ internal sealed class ClientCertificate(CertificateFiles files, Reloaded<Certifi
     /// <summary>Returns whether the client with these services has limited rights.</summary>
     public static bool IsLimited(IServiceProvider client) => client.GetService<ClientCertificate>()?._grants is not null;
 
-    /// <inheritdoc />
     public void ValidateConfiguration()
     {
         if (_grants is not null)

@@ -21,7 +21,6 @@ internal sealed class ClusterAuthorityCheck(IMembershipTable membership, Reloade
     private static readonly TimeSpan s_aliveWithin = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
-    /// <inheritdoc />
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
         nameof(ClusterAuthorityCheck), ServiceLifecycleStage.RuntimeGrainServices + 1, CheckAsync);
 

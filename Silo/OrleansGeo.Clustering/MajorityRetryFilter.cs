@@ -9,7 +9,6 @@ namespace OrleansGeo.Clustering;
 /// </summary>
 internal sealed class MajorityRetryFilter(IClientConnectionRetryFilter orleans) : IClientConnectionRetryFilter
 {
-    /// <inheritdoc />
     public Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken) =>
         orleans.ShouldRetryConnectionAttempt(
             exception is MembershipUnavailableException ? new SiloUnavailableException(exception.Message, exception) : exception,

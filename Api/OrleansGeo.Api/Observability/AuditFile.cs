@@ -77,7 +77,6 @@ internal sealed class AuditFile : ILoggerProvider
         }
     }
 
-    /// <inheritdoc />
     public ILogger CreateLogger(string categoryName) =>
         categoryName == _category ? new Entries(this) : NullLogger.Instance;
 

@@ -79,7 +79,6 @@ internal sealed class ClusterWatch(ClusterSource source, TimeProvider time) : ID
         }
     }
 
-    /// <inheritdoc />
     public void Dispose() => _reading.Dispose();
 
     private async Task<(ClusterState? State, GeoError? Error)> ReadAsync(CancellationToken cancellation)

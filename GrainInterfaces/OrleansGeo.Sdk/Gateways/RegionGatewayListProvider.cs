@@ -49,22 +49,18 @@ internal sealed partial class RegionGatewayListProvider(
     private bool _isConnected;
     private Task _learning = Task.CompletedTask;
 
-    /// <inheritdoc />
     public TimeSpan MaxStaleness => options.CheckPeriod;
 
-    /// <inheritdoc />
     [Obsolete("Orleans no longer reads this: it refreshes the list of every provider")]
     public bool IsUpdatable => true;
 
     // Newer versions of Orleans also have these methods with a cancellation token. The old ones exist in all versions.
 #pragma warning disable CS0618
-    /// <inheritdoc />
     public Task InitializeGatewayListProvider() => listed.InitializeGatewayListProvider();
 
     private Task<IList<Uri>> AskListAsync() => listed.GetGateways();
 #pragma warning restore CS0618
 
-    /// <inheritdoc />
     public async Task<IList<Uri>> GetGateways()
     {
         await _lock.WaitAsync(_stopped.Token);
@@ -98,7 +94,6 @@ internal sealed partial class RegionGatewayListProvider(
         }
     }
 
-    /// <inheritdoc />
     public void Participate(IClusterClientLifecycle lifecycle) => lifecycle.Subscribe(
         nameof(RegionGatewayListProvider),
         ServiceLifecycleStage.Active,

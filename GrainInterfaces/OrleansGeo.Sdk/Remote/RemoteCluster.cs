@@ -29,11 +29,9 @@ internal sealed class RemoteCluster : IHostedService, IAsyncDisposable
     /// <summary>The store of the other cluster.</summary>
     public IGeoStore Store { get; }
 
-    /// <inheritdoc />
     public Task StartAsync(CancellationToken cancellationToken) =>
         _limited?.StartAsync(cancellationToken) ?? _host.StartAsync(cancellationToken);
 
-    /// <inheritdoc />
     public Task StopAsync(CancellationToken cancellationToken) =>
         _limited is null ? _host.StopAsync(cancellationToken) : Task.CompletedTask;
 

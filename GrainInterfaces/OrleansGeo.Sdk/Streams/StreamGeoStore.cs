@@ -32,7 +32,6 @@ internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore fallback
         return new StreamGeoStore(streams, grains);
     }
 
-    /// <inheritdoc />
     public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class
     {

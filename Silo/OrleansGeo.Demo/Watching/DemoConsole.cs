@@ -26,7 +26,6 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
         Traffic = new(cluster.Nodes.Select(static node => new MeterScope(node.Silo.Metrics.Scope!)), TimeProvider.System);
     }
 
-    /// <inheritdoc />
     public override TrafficMeter Traffic { get; }
 
     /// <summary>
@@ -47,14 +46,11 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
         }
     }
 
-    /// <inheritdoc />
     public Faults Faults => _cluster.Faults.Current;
 
-    /// <inheritdoc />
     public override IGeoStore? StoreIn(string region) =>
         _cluster.Nodes.FirstOrDefault(node => node.Record.Region == region && IsConnected(node))?.Store;
 
-    /// <inheritdoc />
     public override async Task<GeoResult<Listing<LatencyInfo>>> ListLatenciesAsync(
         RequestOptions options, CancellationToken cancellation)
     {
@@ -89,13 +85,11 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
         return await base.ListRangesAsync(options, cancellation);
     }
 
-    /// <inheritdoc />
     public PulseState ReadPulse() => _pulse.Read();
 
     /// <inheritdoc cref="Pulse.BeginFault" />
     public void BeginFault() => _pulse.BeginFault();
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _pulse.Dispose();

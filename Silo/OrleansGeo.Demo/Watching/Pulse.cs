@@ -59,7 +59,6 @@ internal sealed class Pulse : IDisposable
         }
     }
 
-    /// <inheritdoc />
     public void Dispose() => _stop.Cancel();
 
     private async Task RunAsync()
