@@ -1,6 +1,5 @@
 using System.Text.Json;
 using OrleansGeo.Api.Answers;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Watching;
 using OrleansGeo.Hosting;

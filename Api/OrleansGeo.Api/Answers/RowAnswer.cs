@@ -1,7 +1,4 @@
-using System.Text.Json;
-using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Requests;
-using OrleansGeo.Files;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Answers;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Microsoft.AspNetCore.Http;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Files;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Api.Views;
 
 namespace OrleansGeo.Api.Requests;

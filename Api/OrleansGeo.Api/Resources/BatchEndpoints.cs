@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
