@@ -19,10 +19,7 @@ internal static class ArrayText
             throw SqlException.Unsupported("an array with bounds");
         }
 
-        if (rest is not ['{', .., '}'])
-        {
-            throw Malformed(text);
-        }
+        Require(rest is ['{', .., '}'], text);
 
         rest = rest[1..^1].TrimStart(Spaces);
         if (rest is ['{', ..])
@@ -38,12 +35,9 @@ internal static class ArrayText
             elements.Add(rest[0] == '"' ? ReadQuoted(ref rest, element.Clear(), text) : ReadBare(ref rest, element.Clear(), text));
             if (!rest.IsEmpty)
             {
-                if (rest[0] != ',' || rest[1..].TrimStart(Spaces) is not { IsEmpty: false } next)
-                {
-                    throw Malformed(text);
-                }
-
-                rest = next;
+                Require(rest[0] == ',', text);
+                rest = rest[1..].TrimStart(Spaces);
+                Require(!rest.IsEmpty, text);
             }
         }
 
@@ -76,10 +70,7 @@ internal static class ArrayText
         for (rest = rest[1..]; rest is not ['"', ..]; rest = rest[1..])
         {
             rest = rest is ['\\', ..] ? rest[1..] : rest;
-            if (rest.IsEmpty)
-            {
-                throw Malformed(text);
-            }
+            Require(!rest.IsEmpty, text);
 
             element.Append(rest[0]);
         }
@@ -94,10 +85,7 @@ internal static class ArrayText
         for (; rest is [not ',', ..]; rest = rest[1..])
         {
             var isEscaped = rest[0] == '\\';
-            if (rest is ['{' or '}' or '"', ..] or ['\\'])
-            {
-                throw Malformed(text);
-            }
+            Require(rest is not (['{' or '}' or '"', ..] or ['\\']), text);
 
             rest = isEscaped ? rest[1..] : rest;
             element.Append(rest[0]);
@@ -105,10 +93,7 @@ internal static class ArrayText
             hasEscape |= isEscaped;
         }
 
-        if (length == 0)
-        {
-            throw Malformed(text);
-        }
+        Require(length > 0, text);
 
         var value = element.ToString(0, length);
         return !hasEscape && IsNullWord(value) ? null : value;
@@ -116,6 +101,11 @@ internal static class ArrayText
 
     private static bool IsNullWord(string text) => text.Equals("NULL", StringComparison.OrdinalIgnoreCase);
 
-    private static SqlException Malformed(string text) =>
-        new(SqlStates.InvalidTextRepresentation, $"malformed array literal: \"{ValueLimits.Excerpt(text)}\"");
+    private static void Require(bool isValid, string text)
+    {
+        if (!isValid)
+        {
+            throw new SqlException(SqlStates.InvalidTextRepresentation, $"malformed array literal: \"{ValueLimits.Excerpt(text)}\"");
+        }
+    }
 }

@@ -13,10 +13,8 @@ internal static class BinaryArray
     {
         var elementOid = TypeNames.Oid(type.Element!);
         var (dimensions, flags, oid) = (reader.Read<int>(), reader.Read<int>(), reader.Read<int>());
-        if (dimensions is < 0 or > DimensionsMax || flags is not (0 or 1))
-        {
-            throw WireReader.Malformed("invalid number of dimensions or invalid flags of an array");
-        }
+        WireReader.Require(
+            dimensions is >= 0 and <= DimensionsMax && flags is 0 or 1, "invalid number of dimensions or invalid flags of an array");
 
         if (oid != elementOid)
         {
@@ -79,10 +77,7 @@ internal static class BinaryArray
             value = length == WireWriter.NullLength ? SqlValue.Null : type.ReadBinary(reader.Take(length), context);
 
             // Ten bytes can be a number of 100,000 digits.
-            if ((work += value.WorkBytes) > ValueLimits.StepsMax / 4)
-            {
-                throw ValueLimits.TooManySteps("reading an array");
-            }
+            ValueLimits.CheckArrayWork(work += value.WorkBytes);
         }
 
         return SqlValue.Array(values);

@@ -19,20 +19,16 @@ internal static class BinaryNumeric
     public static SqlValue Read(ref WireReader reader, EvaluationContext context)
     {
         var (count, weight, sign, scale) = (reader.Read<ushort>(), reader.Read<short>(), reader.Read<ushort>(), reader.Read<ushort>());
-        if (sign is not (Positive or Negative or NaN or Infinity or NegativeInfinity) || scale > Numeric.ScaleMax)
-        {
-            throw WireReader.Malformed("invalid sign or scale in external \"numeric\" value");
-        }
+        WireReader.Require(
+            sign is Positive or Negative or NaN or Infinity or NegativeInfinity && scale <= Numeric.ScaleMax,
+            "invalid sign or scale in external \"numeric\" value");
 
         var groups = new WireReader(reader.Take(count * sizeof(short)));
         var digits = count <= 32 ? stackalloc char[count * GroupDigits] : new char[count * GroupDigits];
         for (var i = 0; i < digits.Length; i += GroupDigits)
         {
             var group = groups.Read<ushort>();
-            if (group >= GroupBase)
-            {
-                throw WireReader.Malformed("invalid digit in external \"numeric\" value");
-            }
+            WireReader.Require(group < GroupBase, "invalid digit in external \"numeric\" value");
 
             group.TryFormat(digits[i..], out _, "D4", CultureInfo.InvariantCulture);
         }

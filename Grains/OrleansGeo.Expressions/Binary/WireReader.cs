@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -13,6 +14,9 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
     public readonly int BytesLeft => _rest.Length;
 
     public static SqlException Malformed(string message) => new(SqlStates.InvalidBinaryRepresentation, message);
+
+    public static void Require(bool isValid, [ConstantExpected] string message) =>
+        SqlException.ThrowIf(!isValid, SqlStates.InvalidBinaryRepresentation, message);
 
     /// <summary>Decodes UTF-8, and fails with 22021 for other bytes and for a zero.</summary>
     public static string Text(ReadOnlySpan<byte> bytes)
@@ -43,21 +47,12 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 
     public ReadOnlySpan<byte> Take(int length)
     {
-        if ((uint)length > (uint)_rest.Length)
-        {
-            throw Malformed("insufficient data left in a binary value");
-        }
+        Require((uint)length <= (uint)_rest.Length, "insufficient data left in a binary value");
 
         var taken = _rest[..length];
         _rest = _rest[length..];
         return taken;
     }
 
-    public readonly void ExpectEnd()
-    {
-        if (!_rest.IsEmpty)
-        {
-            throw Malformed("incorrect binary data format: the value has bytes after its end");
-        }
-    }
+    public readonly void ExpectEnd() => Require(_rest.IsEmpty, "incorrect binary data format: the value has bytes after its end");
 }

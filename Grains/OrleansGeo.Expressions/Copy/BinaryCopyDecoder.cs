@@ -30,10 +30,7 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, Recoder? recoder) : C
         var count = _rest.IsEmpty ? CopyLayout.Trailer : BinaryPrimitives.ReadInt16BigEndian(Take(sizeof(short)));
         if (count == CopyLayout.Trailer)
         {
-            if (!_rest.IsEmpty)
-            {
-                throw Malformed("received copy data after EOF marker");
-            }
+            Require(_rest.IsEmpty, "received copy data after EOF marker");
 
             return false;
         }
@@ -88,16 +85,10 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, Recoder? recoder) : C
 
     private void SkipHeader()
     {
-        if (!_rest.Span.StartsWith(CopyLayout.Signature))
-        {
-            throw Malformed("COPY file signature not recognized");
-        }
+        Require(_rest.Span.StartsWith(CopyLayout.Signature), "COPY file signature not recognized");
 
         Take(CopyLayout.Signature.Length);
-        if ((ReadInt32() & ~IgnoredFlags) != 0)
-        {
-            throw Malformed("unrecognized critical flags in COPY file header");
-        }
+        Require((ReadInt32() & ~IgnoredFlags) == 0, "unrecognized critical flags in COPY file header");
 
         Take(ReadInt32());
     }
@@ -108,15 +99,8 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, Recoder? recoder) : C
 
     private ReadOnlySpan<byte> Take(int length)
     {
-        if (length < 0)
-        {
-            throw Malformed("invalid field size");
-        }
-
-        if (length > _rest.Length)
-        {
-            throw Malformed("unexpected EOF in COPY data");
-        }
+        Require(length >= 0, "invalid field size");
+        Require(length <= _rest.Length, "unexpected EOF in COPY data");
 
         var taken = _rest.Span[..length];
         _rest = _rest[length..];

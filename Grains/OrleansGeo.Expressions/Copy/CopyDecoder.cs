@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace OrleansGeo.Expressions;
 
 /// <summary>Reads the rows of a COPY FROM one at a time. Its errors name the line, which for binary data is the row.</summary>
@@ -22,6 +24,9 @@ internal abstract class CopyDecoder(CopyLayout layout)
     }
 
     public static SqlException Malformed(string message) => new(SqlStates.BadCopyFormat, message);
+
+    public static void Require(bool isValid, [ConstantExpected] string message) =>
+        SqlException.ThrowIf(!isValid, SqlStates.BadCopyFormat, message);
 
     /// <summary>Returns the unread rest of the earlier data, followed by the next.</summary>
     /// <exception cref="SqlException">The rest is too long.</exception>

@@ -82,10 +82,7 @@ internal sealed class CopyLines(CopyOptions options)
 
         // pg_restore sends empty lines after the marker.
         _position += Rest.IndexOfAnyExcept("\r\n"u8) < 0 ? Rest.Length : 0;
-        if (!Rest.IsEmpty)
-        {
-            throw CopyDecoder.Malformed(@"data follows the end-of-copy marker \.");
-        }
+        CopyDecoder.Require(Rest.IsEmpty, @"data follows the end-of-copy marker \.");
 
         return true;
     }
@@ -138,10 +135,7 @@ internal sealed class CopyLines(CopyOptions options)
         while (true)
         {
             var plain = Rest.IndexOfAny(quote, escape);
-            if (plain < 0 && !HasMore)
-            {
-                throw CopyDecoder.Malformed("unterminated CSV quoted field");
-            }
+            CopyDecoder.Require(plain >= 0 || HasMore, "unterminated CSV quoted field");
 
             Append(plain < 0 ? Rest.Length : plain);
             if (Rest.IsEmpty)

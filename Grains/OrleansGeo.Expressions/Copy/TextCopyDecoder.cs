@@ -81,10 +81,9 @@ internal sealed class TextCopyDecoder(CopyLayout layout, Recoder? recoder) : Cop
     private bool TryReadHeader()
     {
         // PostgreSQL would store the mark as a part of the first value.
-        if (_hasByteOrderMark == true && _options.Header != CopyHeader.Present)
-        {
-            throw Malformed("the data begins with a byte order mark; save it as UTF-8 without one");
-        }
+        Require(
+            _hasByteOrderMark != true || _options.Header == CopyHeader.Present,
+            "the data begins with a byte order mark; save it as UTF-8 without one");
 
         _export = _options.Header == CopyHeader.None ? null : new(Columns, _hasByteOrderMark == true);
         var isRead = _options.Header == CopyHeader.None ? _hasByteOrderMark is not null : _lines.TryRead(_fields, Columns.Length);

@@ -63,10 +63,7 @@ internal static class FloatFunctions
             width.Checked(a.AsDouble * b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || b.AsDouble == 0));
         catalog.Add("/", left, right, result, (a, b) =>
         {
-            if (b.AsDouble == 0 && !double.IsNaN(a.AsDouble))
-            {
-                throw NumericArithmetic.DivisionByZero();
-            }
+            NumericArithmetic.CheckDivisor(b.AsDouble == 0 && !double.IsNaN(a.AsDouble));
 
             return width.Checked(a.AsDouble / b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || double.IsInfinity(b.AsDouble));
         });
@@ -102,21 +99,17 @@ internal static class FloatFunctions
 
     private static double Sqrt(double x)
     {
-        if (x < 0)
-        {
-            throw NumericPowers.NegativeRoot();
-        }
+        NumericPowers.CheckRoot(x < 0);
 
         return Math.Sqrt(x);
     }
 
     public static double AtMost(double x, double magnitude)
     {
-        if (Math.Abs(x) > magnitude)
-        {
-            throw new SqlException(SqlStates.NumericOutOfRange, "input is out of range");
-        }
+        CheckInput(double.IsNaN(x) || Math.Abs(x) <= magnitude);
 
         return x;
     }
+
+    public static void CheckInput(bool isInRange) => SqlException.ThrowIf(!isInRange, SqlStates.NumericOutOfRange, "input is out of range");
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
 namespace OrleansGeo.Expressions;
@@ -17,11 +18,7 @@ internal sealed class FormatFunction
     {
         get
         {
-            if (_position >= _pattern.Length)
-            {
-                throw Invalid("unterminated format() type specifier");
-            }
-
+            Require(_position < _pattern.Length, "unterminated format() type specifier");
             return _pattern[_position];
         }
     }
@@ -43,9 +40,11 @@ internal sealed class FormatFunction
             text ?? throw new SqlException(SqlStates.NullNotAllowed, "null values cannot be formatted as an SQL identifier")),
     };
 
-    private static SqlException Invalid(string message) => new(SqlStates.InvalidParameterValue, message);
+    private static void Require(bool isValid, [ConstantExpected] string message) =>
+        SqlException.ThrowIf(!isValid, SqlStates.InvalidParameterValue, message);
 
-    private static SqlException TooLarge() => new(SqlStates.NumericOutOfRange, "number is out of range");
+    private static void CheckRange(bool isInRange) =>
+        SqlException.ThrowIf(!isInRange, SqlStates.NumericOutOfRange, "number is out of range");
 
     private string Format()
     {
@@ -82,16 +81,13 @@ internal sealed class FormatFunction
 
         if (Next is not ('s' or 'I' or 'L'))
         {
-            throw Invalid($"unrecognized format() type specifier \"{Next}\"");
+            throw new SqlException(SqlStates.InvalidParameterValue, $"unrecognized format() type specifier \"{Next}\"");
         }
 
         var type = _pattern[_position++];
         var least = takesWidth ? TakeWidth(widthPosition) : width ?? 0;
         var text = Quote(TakeText(position), type);
-        if (least == int.MinValue)
-        {
-            throw TooLarge();
-        }
+        CheckRange(least != int.MinValue);
 
         var padding = Math.Max(0, Math.Abs(least) - CodePoints.Count(text));
         ValueLimits.CheckLength((long)_result.Length + text.Length + padding);
@@ -105,10 +101,7 @@ internal sealed class FormatFunction
     private string? TakeText(int? position)
     {
         _lastArgument = position ?? _lastArgument + 1;
-        if (_lastArgument >= _call.Count)
-        {
-            throw Invalid("too few arguments for format()");
-        }
+        Require(_lastArgument < _call.Count, "too few arguments for format()");
 
         var value = _call[_lastArgument];
         _call.Context.Spend(value.WorkBytes);
@@ -122,15 +115,8 @@ internal sealed class FormatFunction
             return null;
         }
 
-        if (!Accept('$'))
-        {
-            throw Invalid("width argument position must be ended by \"$\"");
-        }
-
-        if (number == 0)
-        {
-            throw Invalid("format specifies argument 0, but arguments are numbered from 1");
-        }
+        Require(Accept('$'), "width argument position must be ended by \"$\"");
+        Require(number != 0, "format specifies argument 0, but arguments are numbered from 1");
 
         return number;
     }
@@ -141,10 +127,7 @@ internal sealed class FormatFunction
         for (; char.IsAsciiDigit(Next); _position++)
         {
             number = (10 * (number ?? 0)) + (Next - '0');
-            if (number > int.MaxValue)
-            {
-                throw TooLarge();
-            }
+            CheckRange(number <= int.MaxValue);
         }
 
         return (int?)number;

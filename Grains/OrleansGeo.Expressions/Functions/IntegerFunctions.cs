@@ -51,13 +51,5 @@ internal static class IntegerFunctions
         catalog.Add(">>", type, SqlType.Integer, type, (a, b) => SqlValue.Int64(a.AsInt64 >> ((int)b.AsInt64 & countMask)));
     }
 
-    private static long Divisor(SqlValue value)
-    {
-        if (value.AsInt64 == 0)
-        {
-            throw NumericArithmetic.DivisionByZero();
-        }
-
-        return value.AsInt64;
-    }
+    private static long Divisor(SqlValue value) => NumericArithmetic.Divisor(value.AsInt64);
 }

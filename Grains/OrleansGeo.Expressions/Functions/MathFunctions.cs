@@ -52,10 +52,7 @@ internal static class MathFunctions
 
     private static double Acosh(double x)
     {
-        if (x < 1)
-        {
-            throw OutOfRange("input");
-        }
+        FloatFunctions.CheckInput(x is >= 1 or double.NaN);
 
         return Math.Acosh(x);
     }
@@ -63,10 +60,7 @@ internal static class MathFunctions
     private static SqlValue Factorial(Invocation call)
     {
         var last = call[0].AsInt64;
-        if (last is < 0 or > FactorialMax)
-        {
-            throw OutOfRange("the argument of factorial");
-        }
+        SqlException.ThrowIf(last is < 0 or > FactorialMax, SqlStates.NumericOutOfRange, "the argument of factorial is out of range");
 
         var product = BigInteger.One;
         for (var factor = 2; factor <= last; factor++)
@@ -100,10 +94,7 @@ internal static class MathFunctions
     private static long FloatBucketsBefore(Invocation call)
     {
         var (part, whole) = (call[3].AsInt64 * (call[0].AsDouble - call[1].AsDouble), call[2].AsDouble - call[1].AsDouble);
-        if (!double.IsFinite(part) || !double.IsFinite(whole))
-        {
-            throw OutOfRange("input");
-        }
+        FloatFunctions.CheckInput(double.IsFinite(part) && double.IsFinite(whole));
 
         return (long)((part / whole) + 1) - 1;
     }
@@ -151,11 +142,9 @@ internal static class MathFunctions
     {
         if (number > (type == SqlType.Integer ? int.MaxValue : long.MaxValue))
         {
-            throw OutOfRange(type.Name);
+            throw new SqlException(SqlStates.NumericOutOfRange, $"{type.Name} is out of range");
         }
 
         return SqlValue.Int64((long)number);
     }
-
-    private static SqlException OutOfRange(string subject) => new(SqlStates.NumericOutOfRange, $"{subject} is out of range");
 }

@@ -28,10 +28,7 @@ internal sealed class JsonParser
     {
         var value = ReadValue(depth: 0);
         SkipSpaces();
-        if (_position != _text.Length)
-        {
-            throw Invalid();
-        }
+        Require(_position == _text.Length);
 
         return value;
     }
@@ -96,10 +93,7 @@ internal sealed class JsonParser
             isValid = TakeDigits();
         }
 
-        if (!isValid)
-        {
-            throw Invalid();
-        }
+        Require(isValid);
 
         var number = Numeric.Parse(_text[start.._position]);
         return _isStored && number.Scale is > 0 and <= StoredScaleMax ? Jsonb.OfStoredNumber(number) : Jsonb.OfNumber(number);
@@ -111,10 +105,7 @@ internal sealed class JsonParser
         var text = new StringBuilder();
         while (Next != '"')
         {
-            if (Next < ' ')
-            {
-                throw Invalid();
-            }
+            Require(Next >= ' ');
 
             var character = _text[_position++];
             if (character != '\\')
@@ -125,14 +116,12 @@ internal sealed class JsonParser
             {
                 AppendCodePoint(text);
             }
-            else if ("\"\\/bfnrt".IndexOf(Next) is >= 0 and var index)
-            {
-                text.Append("\"\\/\b\f\n\r\t"[index]);
-                _position++;
-            }
             else
             {
-                throw Invalid();
+                var index = "\"\\/bfnrt".IndexOf(Next);
+                Require(index >= 0);
+                text.Append("\"\\/\b\f\n\r\t"[index]);
+                _position++;
             }
         }
 
@@ -152,10 +141,7 @@ internal sealed class JsonParser
         if (char.IsSurrogate(unit))
         {
             var low = Take("\\u") ? ReadHexadecimal() : '\0';
-            if (!char.IsSurrogatePair(unit, low))
-            {
-                throw Invalid();
-            }
+            Require(char.IsSurrogatePair(unit, low));
 
             text.Append(low);
         }
@@ -165,11 +151,8 @@ internal sealed class JsonParser
     {
         var digits = _text.AsSpan(_position, Math.Min(4, _text.Length - _position));
         _position += digits.Length;
-        if (digits is not [_, _, _, not '\0']
-            || !ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit))
-        {
-            throw Invalid();
-        }
+        Require(digits is [_, _, _, not '\0']);
+        Require(ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit));
 
         return (char)unit;
     }
@@ -200,13 +183,7 @@ internal sealed class JsonParser
         return found;
     }
 
-    private void ExpectSymbol(char expected)
-    {
-        if (!TakeSymbol(expected))
-        {
-            throw Invalid();
-        }
-    }
+    private void ExpectSymbol(char expected) => Require(TakeSymbol(expected));
 
     private void SkipSpaces()
     {
@@ -216,7 +193,13 @@ internal sealed class JsonParser
         }
     }
 
-    private SqlException Invalid() => new(
-        SqlStates.InvalidTextRepresentation,
-            $"invalid input syntax for type json at character {_position + 1}: {ValueLimits.Excerpt(_text)}");
+    private void Require(bool isValid)
+    {
+        if (!isValid)
+        {
+            throw new SqlException(
+                SqlStates.InvalidTextRepresentation,
+                $"invalid input syntax for type json at character {_position + 1}: {ValueLimits.Excerpt(_text)}");
+        }
+    }
 }

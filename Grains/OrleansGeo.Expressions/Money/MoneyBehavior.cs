@@ -21,10 +21,7 @@ internal sealed class MoneyBehavior : NumericBehavior
     /// <summary>Returns an amount, or fails with 22003.</summary>
     public static SqlValue FromCents(BigInteger cents)
     {
-        if (cents < long.MinValue || cents > long.MaxValue)
-        {
-            throw OutOfRange();
-        }
+        CheckRange(cents >= long.MinValue && cents <= long.MaxValue);
 
         return new Numeric(cents, Scale).ToValue();
     }
@@ -40,7 +37,7 @@ internal sealed class MoneyBehavior : NumericBehavior
         return FromCents(CentsOf(number));
     }
 
-    public static SqlException OutOfRange() => new(SqlStates.NumericOutOfRange, "money out of range");
+    public static void CheckRange(bool isInRange) => SqlException.ThrowIf(!isInRange, SqlStates.NumericOutOfRange, "money out of range");
 
     // A sign may stand before or after the number, and an opening parenthesis is a minus.
     public override SqlValue Parse(string text, EvaluationContext context)
@@ -86,10 +83,7 @@ internal sealed class MoneyBehavior : NumericBehavior
         {
             if (char.IsAsciiDigit(rest[0]) && decimals != Scale)
             {
-                if (cents > long.MaxValue)
-                {
-                    throw OutOfRange();
-                }
+                CheckRange(cents <= long.MaxValue);
 
                 (cents, decimals) = ((cents * 10) + (rest[0] - '0'), decimals + 1);
             }

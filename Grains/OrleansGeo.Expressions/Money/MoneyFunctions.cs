@@ -1,5 +1,5 @@
-using System.Numerics;
 using static OrleansGeo.Expressions.MoneyBehavior;
+using static OrleansGeo.Expressions.NumericArithmetic;
 
 namespace OrleansGeo.Expressions;
 
@@ -45,22 +45,8 @@ internal static class MoneyFunctions
 
     private static SqlValue Rounded(double cents)
     {
-        if (!double.IsFinite(cents))
-        {
-            throw OutOfRange();
-        }
+        CheckRange(double.IsFinite(cents));
 
         return FromCents(new(Math.Round(cents)));
-    }
-
-    private static T Divisor<T>(T number)
-        where T : INumber<T>
-    {
-        if (T.IsZero(number))
-        {
-            throw NumericArithmetic.DivisionByZero();
-        }
-
-        return number;
     }
 }

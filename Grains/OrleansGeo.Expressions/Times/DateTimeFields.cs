@@ -57,10 +57,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     /// <summary>Notes parts, and fails if the text had one of them already.</summary>
     public void Add(TimeParts parts)
     {
-        if (HasAny(parts))
-        {
-            throw whole.Invalid();
-        }
+        whole.Require(!HasAny(parts));
 
         Parts |= parts;
     }
@@ -82,15 +79,8 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
         var second = Integer(field);
         var (hour, minute, seconds) = field.Peek() == '.' ? (0, first, second) : (first, second, field.Take(':') ? Integer(field) : 0);
         var microseconds = field.Seconds(seconds);
-        if (!field.IsAtEnd)
-        {
-            throw whole.Invalid();
-        }
-
-        if (minute > 59 || seconds > 60 || (limitsHours && Overflows(hour, minute, microseconds)))
-        {
-            throw Overflow();
-        }
+        whole.Require(field.IsAtEnd);
+        RequireInRange(minute <= 59 && seconds <= 60 && !(limitsHours && Overflows(hour, minute, microseconds)));
 
         SetTime(hour, minute, microseconds);
     }
@@ -102,10 +92,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
         for (; !field.IsAtEnd; field.Position += field.IsAtEnd ? 0 : 1)
         {
             field.TakeWhile(static c => !char.IsAsciiLetterOrDigit(c));
-            if (field.IsAtEnd)
-            {
-                throw whole.Invalid();
-            }
+            whole.Require(!field.IsAtEnd);
 
             parts.Add(field.IsAtDigit ? field.TakeWhile(char.IsAsciiDigit) : field.Word());
         }
@@ -115,20 +102,14 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
         foreach (var word in parts.Where(static part => !char.IsAsciiDigit(part[0])))
         {
             var month = TimeWords.MonthOf(word);
-            if (month <= 0)
-            {
-                throw whole.Invalid();
-            }
+            whole.Require(month > 0);
 
             (_month, _hasMonthName) = (month, true);
             Add(TimeParts.Month);
         }
 
         parts.FindAll(static part => char.IsAsciiDigit(part[0])).ForEach(ReadNumber);
-        if ((Parts & ~(TimeParts.Zone | TimeParts.DayOfWeek)) != TimeParts.Date)
-        {
-            throw whole.Invalid();
-        }
+        whole.Require((Parts & ~(TimeParts.Zone | TimeParts.DayOfWeek)) == TimeParts.Date);
 
         _hasMonthName = hadMonthName;
     }
@@ -145,10 +126,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     public void ReadNumber(string text)
     {
         var field = whole.Part(text);
-        if (!field.IsAtDigit)
-        {
-            throw whole.Invalid();
-        }
+        whole.Require(field.IsAtDigit);
 
         var value = Integer(field);
         if (Has(TimeParts.Date) || (!field.IsAtEnd && field.Position > 2))
@@ -180,10 +158,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
                 Set(TimeParts.Day, value);
                 break;
             default:
-                if (Has(TimeParts.Year | TimeParts.Day))
-                {
-                    throw whole.Invalid();
-                }
+                whole.Require(!Has(TimeParts.Year | TimeParts.Day));
 
                 Set(TimeParts.Month, value);
                 break;
@@ -210,10 +185,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             _ => throw whole.Invalid(),
         };
         SetTime(value / 10_000, value / 100 % 100, field.Seconds(value % 100));
-        if (!field.IsAtEnd)
-        {
-            throw whole.Invalid();
-        }
+        whole.Require(field.IsAtEnd);
     }
 
     /// <summary>Reads the number after a label, as in <c>J2451187.5</c> or <c>y1999m01d08</c>.</summary>
@@ -262,10 +234,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             return _givenDate;
         }
 
-        if (Has(TimeParts.Year) && (_year > int.MaxValue || (_year == 0 && (isBeforeChrist || !_isShortYear))))
-        {
-            throw Overflow();
-        }
+        RequireInRange(!Has(TimeParts.Year) || (_year <= int.MaxValue && (_year != 0 || (_isShortYear && !isBeforeChrist))));
 
         var year = isBeforeChrist ? 1 - _year : !_isShortYear ? _year : _year + (_year < FirstShortYear ? 2000 : 1900);
         if (_dayOfYear is { } days)
@@ -273,26 +242,23 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
             return Calendar.Date(year, 1, 1) + days - 1;
         }
 
-        var isWrong = (Has(TimeParts.Month) && _month is < 1 or > 12) || (Has(TimeParts.Day) && _day is < 1 or > 31)
-            || (Has(TimeParts.Date) && _day > Calendar.DaysInMonth(year, (int)_month));
-        if (isWrong)
-        {
-            throw Overflow();
-        }
+        RequireInRange(!Has(TimeParts.Month) || _month is >= 1 and <= 12);
+        RequireInRange(!Has(TimeParts.Day) || _day is >= 1 and <= 31);
+        RequireInRange(!Has(TimeParts.Date) || _day <= Calendar.DaysInMonth(year, (int)_month));
 
         return Has(TimeParts.Date) ? Calendar.Date(year, (int)_month, (int)_day) : null;
     }
 
     /// <summary>Fails unless the time is that of a day. It may be 24:00:00, and have a leap second.</summary>
-    public void CheckTime()
+    public void CheckTime() => RequireInRange(!Overflows(Hour, Minute, Microseconds));
+
+    public void RequireInRange(bool isInRange)
     {
-        if (Overflows(Hour, Minute, Microseconds))
+        if (!isInRange)
         {
-            throw Overflow();
+            throw whole.OutOfRange(SqlStates.DatetimeOverflow, "date/time field value");
         }
     }
-
-    public SqlException Overflow() => whole.OutOfRange(SqlStates.DatetimeOverflow, "date/time field value");
 
     private static bool Overflows(long hour, long minute, long microseconds) => hour > 24 || minute > 59
         || microseconds > Calendar.Minute + Calendar.Second
@@ -302,10 +268,7 @@ internal sealed class DateTimeFields(TimeScanner whole, DateOrder order)
     private long Integer(TimeScanner field)
     {
         var value = field.IsAtDigit ? field.Number() : 0;
-        if (value > int.MaxValue)
-        {
-            throw Overflow();
-        }
+        RequireInRange(value <= int.MaxValue);
 
         return value;
     }

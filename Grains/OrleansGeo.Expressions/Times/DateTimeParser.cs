@@ -58,10 +58,7 @@ internal sealed partial class DateTimeParser
         var parser = new DateTimeParser(text, "time", context);
         parser._fields.CheckTime();
         var lacksDate = parser._date is null && (parser._zoneNeedsDate || (parser._zone is null && parser._fields.HasAny(TimeParts.Date)));
-        if (!parser._fields.Has(TimeParts.Time) || lacksDate)
-        {
-            throw parser._scanner.Invalid();
-        }
+        parser._scanner.Require(parser._fields.Has(TimeParts.Time) && !lacksDate);
 
         return parser._fields.Time;
     }
@@ -150,10 +147,7 @@ internal sealed partial class DateTimeParser
                 break;
             case TimeTokenKind.Word when text == TimeLabel:
                 var precedesTime = index + 1 < _tokens.Count && _tokens[index + 1].Kind is not (TimeTokenKind.Word or TimeTokenKind.Offset);
-                if (!precedesTime || (!_isTimeOfDay && !_fields.Has(TimeParts.Date)))
-                {
-                    throw _scanner.Invalid();
-                }
+                _scanner.Require(precedesTime && (_isTimeOfDay || _fields.Has(TimeParts.Date)));
 
                 _label = text;
                 break;
@@ -165,10 +159,7 @@ internal sealed partial class DateTimeParser
 
     private void EndTimeLabel()
     {
-        if (_label is not (null or TimeLabel) && !_isTimeOfDay)
-        {
-            throw _scanner.Invalid();
-        }
+        _scanner.Require(_label is null or TimeLabel || _isTimeOfDay);
 
         _label = null;
     }
@@ -183,10 +174,7 @@ internal sealed partial class DateTimeParser
         {
             // A Julian day or a packed time, and an offset to the west.
             var sign = text.IndexOf('-', StringComparison.Ordinal);
-            if (sign <= 0 || _fields.Has(TimeParts.Time))
-            {
-                throw _scanner.Invalid();
-            }
+            _scanner.Require(sign > 0 && !_fields.Has(TimeParts.Time));
 
             ReadOffset(text[sign..]);
             if (_label is ['j', ..])
@@ -250,10 +238,7 @@ internal sealed partial class DateTimeParser
         }
         else if (TimeWords.IsDayOfWeek(word))
         {
-            if (_isTimeOfDay)
-            {
-                throw _scanner.Invalid();
-            }
+            _scanner.Require(!_isTimeOfDay);
 
             _fields.Add(TimeParts.DayOfWeek);
         }
@@ -336,17 +321,11 @@ internal sealed partial class DateTimeParser
         _date = _fields.ToDate(_isBeforeChrist);
         if (_halfOfDay is not null)
         {
-            if (_fields.Hour > 12)
-            {
-                throw _fields.Overflow();
-            }
+            _fields.RequireInRange(_fields.Hour <= 12);
 
             _fields.Hour = (_fields.Hour % 12) + (_halfOfDay == "pm" ? 12 : 0);
         }
 
-        if (_addsSummer && !_zoneTakesSummer && _special is null)
-        {
-            throw _scanner.Invalid();
-        }
+        _scanner.Require(!_addsSummer || _zoneTakesSummer || _special is not null);
     }
 }

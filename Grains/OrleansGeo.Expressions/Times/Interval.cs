@@ -68,10 +68,7 @@ internal readonly record struct Interval(int Months, int Days, long Microseconds
 
     public Interval Divide(double divisor)
     {
-        if (divisor == 0)
-        {
-            throw new SqlException(SqlStates.DivisionByZero, "division by zero");
-        }
+        NumericArithmetic.CheckDivisor(isZero: divisor == 0);
 
         return Spread(Months / divisor, Days / divisor, Microseconds / divisor);
     }

@@ -101,10 +101,7 @@ internal sealed class IntervalParser
             Add(units[i], sign * whole, sign * fraction);
         }
 
-        if (!_scanner.IsAtEnd && (inTime || _scanner.Peek() != 'T'))
-        {
-            throw _scanner.Invalid();
-        }
+        _scanner.Require(_scanner.IsAtEnd || (!inTime && _scanner.Peek() == 'T'));
     }
 
     private void ReadFields()
@@ -127,17 +124,11 @@ internal sealed class IntervalParser
             throw _scanner.Unsupported();
         }
 
-        if (_seenUnits == 0 || !_scanner.IsAtEnd || last is not ("" or "ago"))
-        {
-            throw _scanner.Invalid();
-        }
+        _scanner.Require(_seenUnits != 0 && _scanner.IsAtEnd && last is "" or "ago");
 
         if (last == "ago")
         {
-            if (_years == int.MinValue || _months == int.MinValue || _days == int.MinValue || _microseconds == long.MinValue)
-            {
-                throw _scanner.OutOfRange(SqlStates.IntervalFieldOverflow, "interval field value");
-            }
+            RequireInRange(_years != int.MinValue && _months != int.MinValue && _days != int.MinValue && _microseconds != long.MinValue);
 
             (_years, _months, _days, _microseconds) = (-_years, -_months, -_days, -_microseconds);
         }
@@ -159,28 +150,19 @@ internal sealed class IntervalParser
             {
                 var months = _scanner.Number();
                 MarkSeen(TimeField.Month, TimeField.Month);
-                if (months >= 12)
-                {
-                    throw FieldOverflow();
-                }
+                RequireInRange(months < 12);
 
                 Add(TimeField.Month, sign * ((first * 12) + months), 0);
             }
 
-            if (_scanner.Peek() is '.' or ':' or '-')
-            {
-                throw _scanner.Invalid();
-            }
+            _scanner.Require(_scanner.Peek() is not ('.' or ':' or '-'));
 
             return;
         }
 
         var (whole, fraction) = ReadAmount();
         _scanner.SkipSpaces();
-        if (!_scanner.IsAtEnd && !_scanner.IsAtLetter && !IsAtTime())
-        {
-            throw _scanner.Invalid();
-        }
+        _scanner.Require(_scanner.IsAtEnd || _scanner.IsAtLetter || IsAtTime());
 
         var unit = _scanner.IsAtEnd ? TimeField.Second : _scanner.IsAtLetter ? ReadUnit() : TimeField.Day;
         MarkSeen(unit == TimeField.Second && fraction != 0 ? TimeField.Microsecond : unit, unit);
@@ -191,10 +173,7 @@ internal sealed class IntervalParser
     {
         var (hours, minutes, microseconds) = _scanner.Clock(first);
         MarkSeen(TimeField.Microsecond, TimeField.Hour);
-        if (minutes > 59 || microseconds > Calendar.Minute + Calendar.Second)
-        {
-            throw FieldOverflow();
-        }
+        RequireInRange(minutes <= 59 && microseconds <= Calendar.Minute + Calendar.Second);
 
         Add(TimeField.Microsecond, sign * (((Int128)hours * Calendar.Hour) + (minutes * Calendar.Minute) + microseconds), 0);
     }
@@ -217,12 +196,9 @@ internal sealed class IntervalParser
         var word = _scanner.Word();
         var isJoined = _scanner.Peek() is '-' or '.'
             || (word is not ([_] or "mon" or "dec") && (_scanner.IsAtDigit || _scanner.Peek() == '+'));
-        if (TimeFields.Find(word) is not { } unit || unit is > TimeField.Millennium or TimeField.Quarter || isJoined)
-        {
-            throw _scanner.Invalid();
-        }
-
-        return unit;
+        var unit = TimeFields.Find(word);
+        _scanner.Require(unit is <= TimeField.Millennium and not TimeField.Quarter && !isJoined);
+        return unit.Value;
     }
 
     // A number without a unit counts days if a clock time or hours follow it.
@@ -241,10 +217,7 @@ internal sealed class IntervalParser
     private void MarkSeen(TimeField first, TimeField last)
     {
         var units = (2 << (int)last) - (1 << (int)first);
-        if ((_seenUnits & units) != 0)
-        {
-            throw _scanner.Invalid();
-        }
+        _scanner.Require((_seenUnits & units) == 0);
 
         _seenUnits |= units;
     }
@@ -271,10 +244,7 @@ internal sealed class IntervalParser
             AddMicroseconds(fraction * TimeFields.MicrosecondsOf(unit));
         }
 
-        if (!FitsInteger(_years) || !FitsInteger(_months) || !FitsInteger(_days) || _microseconds != (long)_microseconds)
-        {
-            throw FieldOverflow();
-        }
+        RequireInRange(FitsInteger(_years) && FitsInteger(_months) && FitsInteger(_days) && _microseconds == (long)_microseconds);
 
         static bool FitsInteger(Int128 value) => value == (int)value;
     }
@@ -283,5 +253,11 @@ internal sealed class IntervalParser
     private void AddMicroseconds(double amount) =>
         _microseconds += (long)amount + (Math.Abs(amount - Math.Truncate(amount)) > 0.5 ? Math.Sign(amount) : 0);
 
-    private SqlException FieldOverflow() => _scanner.OutOfRange(SqlStates.IntervalFieldOverflow, "interval field value");
+    private void RequireInRange(bool isInRange)
+    {
+        if (!isInRange)
+        {
+            throw _scanner.OutOfRange(SqlStates.IntervalFieldOverflow, "interval field value");
+        }
+    }
 }

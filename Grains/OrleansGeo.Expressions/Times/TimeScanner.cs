@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace OrleansGeo.Expressions;
@@ -72,10 +73,7 @@ internal sealed class TimeScanner
     /// <summary>Reads at least one digit. A number that no field can hold is cut to a size that the caller refuses.</summary>
     public Int128 WideNumber()
     {
-        if (!IsAtDigit)
-        {
-            throw Invalid();
-        }
+        Require(IsAtDigit);
 
         var digits = TakeWhile(char.IsAsciiDigit).TrimStart('0');
         return digits.Length == 0 ? 0 : Int128.Parse(digits.AsSpan(0, Math.Min(digits.Length, DigitsMax)), CultureInfo.InvariantCulture);
@@ -98,6 +96,15 @@ internal sealed class TimeScanner
 
     /// <summary>Reads the fraction of whole seconds, and returns both as microseconds.</summary>
     public long Seconds(long whole) => (whole * Calendar.Second) + (long)Math.Round(Fraction() * Calendar.Second);
+
+    /// <summary>Refuses the text as invalid input unless the condition holds.</summary>
+    public void Require([DoesNotReturnIf(false)] bool isValid)
+    {
+        if (!isValid)
+        {
+            throw Invalid();
+        }
+    }
 
     public SqlException Invalid() => new(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type {_type}: \"{_whole ?? _text}\"");
 

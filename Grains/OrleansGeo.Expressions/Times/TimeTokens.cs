@@ -34,10 +34,7 @@ internal static class TimeTokens
                 return tokens;
             }
 
-            if (tokens.Count == CountMax)
-            {
-                throw scanner.Invalid();
-            }
+            scanner.Require(tokens.Count < CountMax);
 
             tokens.Add(scanner.IsAtDigit ? ReadFromDigits(scanner)
                 : scanner.IsAtLetter ? ReadFromLetters(scanner)
@@ -88,10 +85,7 @@ internal static class TimeTokens
 
     private static TimeToken ReadSigned(TimeScanner scanner)
     {
-        if (scanner.Peek() is not ('+' or '-'))
-        {
-            throw scanner.Invalid();
-        }
+        scanner.Require(scanner.Peek() is '+' or '-');
 
         var sign = scanner.Sign() > 0 ? "+" : "-";
         scanner.SkipSpaces();
@@ -100,10 +94,7 @@ internal static class TimeTokens
             return new(TimeTokenKind.Word, sign + scanner.Word());
         }
 
-        if (!scanner.IsAtDigit)
-        {
-            throw scanner.Invalid();
-        }
+        scanner.Require(scanner.IsAtDigit);
 
         return new(TimeTokenKind.Offset, sign + scanner.TakeWhile(static c => char.IsAsciiDigit(c) || c is ':' or '.' or '-'));
     }

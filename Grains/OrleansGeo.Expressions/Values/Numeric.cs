@@ -78,7 +78,8 @@ internal readonly record struct Numeric(BigInteger Unscaled, int Scale, NumericK
         return BigInteger.Abs(remainder) * 2 >= BigInteger.Abs(divisor) ? quotient + (dividend.Sign * divisor.Sign) : quotient;
     }
 
-    public static SqlException Overflow() => new(SqlStates.NumericOutOfRange, "value overflows numeric format");
+    public static void CheckOverflow(bool overflows) =>
+        SqlException.ThrowIf(overflows, SqlStates.NumericOutOfRange, "value overflows numeric format");
 
     /// <summary>Returns the value, or fails with 22003 if the number is beyond PostgreSQL's limits.</summary>
     public SqlValue ToValue()
@@ -89,10 +90,7 @@ internal readonly record struct Numeric(BigInteger Unscaled, int Scale, NumericK
             return Small((long)Unscaled, Scale);
         }
 
-        if (Scale > ScaleMax || (bits > IntegerDigitsMax && Exponent >= IntegerDigitsMax))
-        {
-            throw Overflow();
-        }
+        CheckOverflow(Scale > ScaleMax || (bits > IntegerDigitsMax && Exponent >= IntegerDigitsMax));
 
         return SqlValue.Object(new Large(this));
     }

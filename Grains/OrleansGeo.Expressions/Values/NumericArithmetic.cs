@@ -13,7 +13,14 @@ internal static class NumericArithmetic
     private static readonly long[] s_powersOfTen =
         [.. Enumerable.Range(0, Numeric.SmallScaleMax + 1).Select(n => (long)Numeric.PowerOfTen(n))];
 
-    public static SqlException DivisionByZero() => new(SqlStates.DivisionByZero, "division by zero");
+    public static void CheckDivisor(bool isZero) => SqlException.ThrowIf(isZero, SqlStates.DivisionByZero, "division by zero");
+
+    public static T Divisor<T>(T number)
+        where T : INumber<T>
+    {
+        CheckDivisor(T.IsZero(number));
+        return number;
+    }
 
     public static int Compare(SqlValue left, SqlValue right) =>
         TryAlign(left, right, out var a, out var b, out _) ? a.CompareTo(b) : left.AsNumeric.CompareTo(right.AsNumeric);
@@ -78,10 +85,7 @@ internal static class NumericArithmetic
             return Numeric.NaN;
         }
 
-        if (right.IsZero)
-        {
-            throw DivisionByZero();
-        }
+        CheckDivisor(right.IsZero);
 
         return !left.IsFinite ? Numeric.NaN : !right.IsFinite ? left : new(left.Round(scale).Unscaled % right.Round(scale).Unscaled, scale);
     }
@@ -105,10 +109,7 @@ internal static class NumericArithmetic
             return Numeric.NaN;
         }
 
-        if (right.IsZero)
-        {
-            throw DivisionByZero();
-        }
+        CheckDivisor(right.IsZero);
 
         return !right.IsFinite ? left.IsFinite ? new Numeric(0, 0) : Numeric.NaN
             : left.IsFinite ? null : Numeric.Infinite(left.Sign * right.Sign);

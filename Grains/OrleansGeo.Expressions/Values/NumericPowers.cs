@@ -11,7 +11,8 @@ internal static class NumericPowers
     private const int ExpArgumentMax = 6000;
     private const double Log10OfE = 0.4342944819032518;
 
-    public static SqlException NegativeRoot() => new(SqlStates.InvalidPowerArgument, "cannot take square root of a negative number");
+    public static void CheckRoot(bool isNegative) =>
+        SqlException.ThrowIf(isNegative, SqlStates.InvalidPowerArgument, "cannot take square root of a negative number");
 
     public static void CheckLogarithm(int sign)
     {
@@ -33,10 +34,7 @@ internal static class NumericPowers
 
     public static Numeric Sqrt(Numeric x)
     {
-        if (x.Sign < 0)
-        {
-            throw NegativeRoot();
-        }
+        CheckRoot(x.Sign < 0);
 
         return x.IsFinite ? Sqrt(x, NumericArithmetic.InexactScale((2 * NumericArithmetic.LeadingGroup(x).Position) + 1, x.Scale)) : x;
     }
@@ -53,10 +51,7 @@ internal static class NumericPowers
 
         var estimate = x.ToDouble();
         var scale = NumericArithmetic.InexactScale((int)Math.Clamp(estimate * Log10OfE, -2000, 2000), x.Scale);
-        if (estimate >= ExpArgumentMax)
-        {
-            throw Numeric.Overflow();
-        }
+        Numeric.CheckOverflow(estimate >= ExpArgumentMax);
 
         return estimate <= -ExpArgumentMax ? new(0, scale) : Exp(x, scale);
     }
@@ -84,10 +79,7 @@ internal static class NumericPowers
         var scale = NumericArithmetic.InexactScale(ofX - ofRadix, Math.Max(radix.Scale, x.Scale));
         var digits = scale + (2 * Math.Abs(ofRadix)) + SpareDigits;
         var divisor = Ln(radix, digits);
-        if (divisor.IsZero)
-        {
-            throw NumericArithmetic.DivisionByZero();
-        }
+        NumericArithmetic.CheckDivisor(divisor.IsZero);
 
         return NumericArithmetic.Divide(Ln(x, digits), divisor, scale);
     }
@@ -124,10 +116,7 @@ internal static class NumericPowers
         var exponent = y * (BigInteger.Log10(x.Unscaled) - x.Scale);
         if (exponent > Numeric.IntegerDigitsMax + 1 || exponent < -scale - 2)
         {
-            if (exponent > 0)
-            {
-                throw Numeric.Overflow();
-            }
+            Numeric.CheckOverflow(exponent > 0);
 
             return new(0, scale);
         }
@@ -154,10 +143,7 @@ internal static class NumericPowers
         var estimate = NumericArithmetic.Multiply(Ln(x, digits), y).Round(digits).ToDouble();
         if (Math.Abs(estimate) >= ExpArgumentMax)
         {
-            if (estimate > 0)
-            {
-                throw Numeric.Overflow();
-            }
+            Numeric.CheckOverflow(estimate > 0);
 
             return new(0, NumericArithmetic.InexactScaleMax);
         }

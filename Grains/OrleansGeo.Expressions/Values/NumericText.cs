@@ -39,11 +39,8 @@ internal static class NumericText
 
         var digits = string.Concat(whole, fraction).AsSpan().TrimStart('0');
         var scale = fraction.Length - exponent;
-        if (Math.Abs(exponent) >= int.MaxValue / 2 || scale > Numeric.ScaleMax
-            || (!digits.IsEmpty && digits.Length - scale > Numeric.IntegerDigitsMax))
-        {
-            throw Numeric.Overflow();
-        }
+        Numeric.CheckOverflow(Math.Abs(exponent) >= int.MaxValue / 2 || scale > Numeric.ScaleMax
+            || (!digits.IsEmpty && digits.Length - scale > Numeric.IntegerDigitsMax));
 
         var unscaled = digits.IsEmpty ? 0 : sign * BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture);
         return new(scale >= 0 || digits.IsEmpty ? unscaled : unscaled * Numeric.PowerOfTen((int)-scale), (int)Math.Max(scale, 0));

@@ -27,6 +27,14 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     public static SqlException TooComplex() => new(SqlStates.TooComplex, "the regular expression is too complex");
 
+    public static void RefuseIfTooComplex(bool isTooComplex)
+    {
+        if (isTooComplex)
+        {
+            throw TooComplex();
+        }
+    }
+
     public RegexNode.Group Parse()
     {
         if (Rest is ['*', '*', '*', ':' or '=', ..])
@@ -42,15 +50,20 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         }
 
         var root = ParseBranches(number: 0, depth: 0);
-        if (!Rest.IsEmpty)
-        {
-            throw Invalid("parentheses () not balanced");
-        }
+        Require(Rest.IsEmpty, "parentheses () not balanced");
 
         return root;
     }
 
     private static SqlException Invalid(string reason) => new(SqlStates.InvalidRegularExpression, $"invalid regular expression: {reason}");
+
+    private static void Require(bool isValid, string reason)
+    {
+        if (!isValid)
+        {
+            throw Invalid(reason);
+        }
+    }
 
     private static SqlException Unsupported(string feature) => SqlException.Unsupported($"{feature} in a regular expression");
 
@@ -65,10 +78,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     private RegexNode.Group ParseBranches(int number, int depth)
     {
-        if (depth > DepthMax)
-        {
-            throw TooComplex();
-        }
+        RefuseIfTooComplex(depth > DepthMax);
 
         List<RegexNode.Sequence> branches = [];
         do
@@ -94,10 +104,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     private RegexNode ParseAtom(int depth)
     {
-        if (Rest is ['*' or '+' or '?', ..] or ['{', >= '0' and <= '9', ..])
-        {
-            throw Invalid("quantifier operand invalid");
-        }
+        Require(Rest is not (['*' or '+' or '?', ..] or ['{', >= '0' and <= '9', ..]), "quantifier operand invalid");
 
         if (Rest is ['(', '?', '#', ..])
         {
@@ -134,13 +141,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         return new(body, isAhead, isNegated);
     }
 
-    private void CloseGroup()
-    {
-        if (!Take(")"))
-        {
-            throw Invalid("parentheses () not balanced");
-        }
-    }
+    private void CloseGroup() => Require(Take(")"), "parentheses () not balanced");
 
     private RegexNode.Anchor? ParseAnchor()
     {
@@ -178,10 +179,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         _position++;
         var (min, isRange) = (ParseCount()!.Value, Take(","));
         var max = isRange ? ParseCount() : min;
-        if (!Take("}") || min > max)
-        {
-            throw Invalid("invalid repetition count(s)");
-        }
+        Require(Take("}") && (max is null || min <= max), "invalid repetition count(s)");
 
         var isLazy = Take("?");
         return new RegexNode.Repeat(atom, min, max, isRange ? isLazy : null);
@@ -197,10 +195,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             return null;
         }
 
-        if (!int.TryParse(digits, CultureInfo.InvariantCulture, out var count) || count > RepeatMax)
-        {
-            throw Invalid("invalid repetition count(s)");
-        }
+        Require(int.TryParse(digits, CultureInfo.InvariantCulture, out var count) && count <= RepeatMax, "invalid repetition count(s)");
 
         return count;
     }
@@ -211,10 +206,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         List<(int, int)> ranges = [];
         while (_position == start || !Take("]"))
         {
-            if (_position > start && StartsRange())
-            {
-                throw Invalid("invalid character range");
-            }
+            Require(_position == start || !StartsRange(), "invalid character range");
 
             if ((ParseNamedClass() ?? ParseClassEscape()) is { } named)
             {
@@ -224,10 +216,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
             var first = ParseBracketCharacter();
             var last = StartsRange() && Take("-") ? ParseBracketCharacter() : first;
-            if (first > last)
-            {
-                throw Invalid("invalid character range");
-            }
+            Require(first <= last, "invalid character range");
 
             ranges.Add((first, last));
         }
@@ -254,10 +243,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         }
 
         var end = Rest.IndexOf(":]");
-        if (end < 0)
-        {
-            throw Invalid("brackets [] not balanced");
-        }
+        Require(end >= 0, "brackets [] not balanced");
 
         var name = Rest[..end].ToString();
         _position += name.Length + 2;
@@ -280,10 +266,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     {
         var (set, use) = CharacterClasses.Find(name, _flags.IgnoresCase) ?? throw Invalid("invalid character class");
         ClassUse |= use;
-        if (use != ClassUse.None && ++_namedClasses > NamedClassesMax)
-        {
-            throw TooComplex();
-        }
+        RefuseIfTooComplex(use != ClassUse.None && ++_namedClasses > NamedClassesMax);
 
         return set;
     }
@@ -291,10 +274,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     private int ParseCharacter()
     {
         var isEscaped = Take(@"\");
-        if (Rest.IsEmpty)
-        {
-            throw Invalid(@"invalid escape \ sequence");
-        }
+        Require(!Rest.IsEmpty, @"invalid escape \ sequence");
 
         var character = CodePoints.At(pattern, _position);
         _position += CodePoints.WidthAt(pattern, _position);
@@ -326,10 +306,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
             _position++;
         }
 
-        if (_position - start < digitsMin)
-        {
-            throw Invalid(@"invalid escape \ sequence");
-        }
+        Require(_position - start >= digitsMin, @"invalid escape \ sequence");
 
         if (!uint.TryParse(pattern.AsSpan(start.._position), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value)
             || value > 0x10FFFF)
@@ -348,10 +325,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         }
 
         _casedCharacters += set.Count;
-        if (_casedCharacters > CasedCharactersMax)
-        {
-            throw TooComplex();
-        }
+        RefuseIfTooComplex(_casedCharacters > CasedCharactersMax);
 
         return set.WithOtherCases();
     }

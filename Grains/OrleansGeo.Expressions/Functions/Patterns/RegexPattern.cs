@@ -22,17 +22,10 @@ internal sealed partial class RegexPattern
 
     public RegexPattern(string pattern, RegexFlags flags)
     {
+        RegexParser.RefuseIfTooComplex(pattern.Length > LengthMax);
         var parser = new RegexParser(pattern, flags);
-        if (pattern.Length > LengthMax || parser.Parse() is not { Size: <= SizeMax } root)
-        {
-            throw RegexParser.TooComplex();
-        }
-
-        _root = root;
-        if (_root.WithAllParts.Any(IsNestedAndAmbiguous))
-        {
-            throw RegexParser.TooComplex();
-        }
+        _root = parser.Parse();
+        RegexParser.RefuseIfTooComplex(_root.Size > SizeMax || _root.WithAllParts.Any(IsNestedAndAmbiguous));
 
         (Captures, _classUse) = (parser.Captures, parser.ClassUse);
         _hasLookaround = _root.WithAllParts.Any(part => part is RegexNode.Lookaround);
@@ -146,10 +139,7 @@ internal sealed partial class RegexPattern
 
         // Parentheses around the whole expression belong to each of its branches.
         var group = _root.Branches is [{ Items: [RegexNode.Group inner] }] ? inner : _root;
-        if (group.Branches.Count > BranchesMax)
-        {
-            throw RegexParser.TooComplex();
-        }
+        RegexParser.RefuseIfTooComplex(group.Branches.Count > BranchesMax);
 
         if (!group.Branches.TrueForAll(branch => RegexAmbiguity.HasSameMatch(branch, allowsLazy: false)))
         {

@@ -63,11 +63,8 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationCont
             return;
         }
 
-        if (catalog.Database.Collations.Length >= DatabaseCollations.CountMax)
-        {
-            throw new SqlException(
-                SqlStates.LimitExceeded, $"a database can have at most {DatabaseCollations.CountMax} collations", name.Offset);
-        }
+        DefinitionPlan.CheckLimit(
+            catalog.Database.Collations.Length + 1, DatabaseCollations.CountMax, "a database", "collations", name.Offset);
 
         Change(spec, exists: true);
     }

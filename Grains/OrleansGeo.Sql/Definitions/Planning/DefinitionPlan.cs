@@ -75,6 +75,15 @@ internal sealed class DefinitionPlan
     public static (string Code, string Notice)? Excuse(bool isExcused, string code, SqlException error) =>
         isExcused ? (code, NoticeOf(error)) : null;
 
+    /// <summary>Refuses a count above its limit, with a message such as "tables can have at most 64 indexes".</summary>
+    public static void CheckLimit(int count, int max, string owner, string things, int offset)
+    {
+        if (count > max)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"{owner} can have at most {max} {things}", offset);
+        }
+    }
+
     private static string NoticeOf(SqlException error) => $"{error.Message}, skipping";
 }
 

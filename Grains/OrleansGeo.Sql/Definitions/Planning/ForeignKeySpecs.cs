@@ -8,11 +8,7 @@ internal static class ForeignKeySpecs
     /// <summary>Adds a key to a draft, which must have all its columns and indexes.</summary>
     public static ForeignKeySpec Add(TableDraft table, ForeignKeySyntax syntax)
     {
-        if (table.Spec.ForeignKeys.Length == GeoLimits.ForeignKeysMax)
-        {
-            throw new SqlException(
-                SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ForeignKeysMax} foreign keys", syntax.Offset);
-        }
+        DefinitionPlan.CheckLimit(table.Spec.ForeignKeys.Length + 1, GeoLimits.ForeignKeysMax, "tables", "foreign keys", syntax.Offset);
 
         var name = syntax.Name is { } given ? table.FreeConstraintName(given)
             : DefinitionNames.Generated(table.LocalName, syntax.Columns.Select(static column => column.Text), "fkey", table.HasConstraint);

@@ -59,10 +59,7 @@ internal sealed class RegionRuleReader(TableDraft table)
 
     private RegionTest TestOf(ColumnSyntax name, ImmutableArray<ExpressionSyntax> constants)
     {
-        if ((_values += constants.Length) > ValuesMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"a computed region can have at most {ValuesMax} values", name.Offset);
-        }
+        DefinitionPlan.CheckLimit(_values += constants.Length, ValuesMax, "a computed region", "values", name.Offset);
 
         if (!name.Qualifier.IsEmpty)
         {

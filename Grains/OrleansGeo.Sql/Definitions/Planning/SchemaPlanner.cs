@@ -57,12 +57,9 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         {
             plan.Skip(create.IfNotExists, Exists(name));
         }
-        else if (Schemas.Length >= DatabaseSchemas.CountMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"a database can have at most {DatabaseSchemas.CountMax} schemas", name.Offset);
-        }
         else
         {
+            DefinitionPlan.CheckLimit(Schemas.Length + 1, DatabaseSchemas.CountMax, "a database", "schemas", name.Offset);
             Change(name, exists: true);
         }
     }

@@ -81,10 +81,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     public CheckSpec AddCheck(CheckSpec check, int offset)
     {
-        if (Spec.Checks.Length == GeoLimits.ChecksMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ChecksMax} checks", offset);
-        }
+        DefinitionPlan.CheckLimit(Spec.Checks.Length + 1, GeoLimits.ChecksMax, "tables", "checks", offset);
 
         FreeConstraintName(new(check.Name, IsQuoted: true, offset));
         Spec = Spec with { Checks = Spec.Checks.Add(check) };
@@ -139,10 +136,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     public void AddIndex(IndexSpec index, int offset)
     {
-        if (Spec.Indexes.Length >= GeoLimits.IndexesMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.IndexesMax} indexes", offset);
-        }
+        DefinitionPlan.CheckLimit(Spec.Indexes.Length + 1, GeoLimits.IndexesMax, "tables", "indexes", offset);
 
         Spec = Spec with { Indexes = Spec.Indexes.Add(index) };
     }
