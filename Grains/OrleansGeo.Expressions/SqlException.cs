@@ -27,6 +27,15 @@ internal sealed class SqlException(string state, string message, int? offset = n
         }
     }
 
+    /// <summary>Throws <see cref="Unsupported"/> if the condition holds.</summary>
+    public static void UnsupportedIf([DoesNotReturnIf(true)] bool condition, [ConstantExpected] string feature, int? offset = null)
+    {
+        if (condition)
+        {
+            throw Unsupported(feature, offset);
+        }
+    }
+
     /// <summary>Returns this error with a place in the text, unless it has one.</summary>
     public SqlException At(int place) => offset is null ? new(state, Message, place) : this;
 }

@@ -201,11 +201,7 @@ internal static class ArrayFunctions
 
         var length = lengths.FirstOrDefault().AsInt64;
         ValueLimits.CheckLength(length * call[0].Bytes / 4);
-        if (length < 0)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, "the length of an array must not be negative");
-        }
-
+        SqlException.ThrowIf(length < 0, SqlStates.LimitExceeded, "the length of an array must not be negative");
         return SqlValue.Array([.. Enumerable.Repeat(call[0], ValueLimits.CheckArrayLength(length))]);
     }
 

@@ -14,19 +14,11 @@ internal static class ArrayText
     public static List<string?> Parse(string text)
     {
         var rest = text.AsSpan().Trim(Spaces);
-        if (rest is ['[', ..] && rest.Contains("]=", StringComparison.Ordinal))
-        {
-            throw SqlException.Unsupported("an array with bounds");
-        }
-
+        SqlException.UnsupportedIf(rest is ['[', ..] && rest.Contains("]=", StringComparison.Ordinal), "an array with bounds");
         Require(rest is ['{', .., '}'], text);
 
         rest = rest[1..^1].TrimStart(Spaces);
-        if (rest is ['{', ..])
-        {
-            throw SqlException.Unsupported("an array of more than one dimension");
-        }
-
+        SqlException.UnsupportedIf(rest is ['{', ..], "an array of more than one dimension");
         var elements = new List<string?>();
         var element = new StringBuilder();
         while (!rest.IsEmpty)

@@ -44,11 +44,7 @@ internal static class CollationRules
             return type.WithCollation(collation);
         }
 
-        if ((type.Element ?? type).Kind == TypeKind.Citext)
-        {
-            throw SqlException.Unsupported("COLLATE with citext");
-        }
-
+        SqlException.UnsupportedIf((type.Element ?? type).Kind == TypeKind.Citext, "COLLATE with citext");
         throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {type.Name}");
     }
 
@@ -106,13 +102,8 @@ internal static class CollationRules
         };
 
     /// <summary>Fails with 0A000 for citext, which always has the case of the default collation of other databases.</summary>
-    public static void RefuseCitextWithAsciiCase(SqlType type)
-    {
-        if ((type.Element ?? type).Kind == TypeKind.Citext)
-        {
-            throw SqlException.Unsupported("citext in a database with LC_CTYPE \"C\"");
-        }
-    }
+    public static void RefuseCitextWithAsciiCase(SqlType type) =>
+        SqlException.UnsupportedIf((type.Element ?? type).Kind == TypeKind.Citext, "citext in a database with LC_CTYPE \"C\"");
 
     /// <summary>Gives the result of a node a collation, if its type can have one.</summary>
     public static Expression Inherit(Expression node, DerivedCollation derived)

@@ -73,11 +73,7 @@ internal static class ValueCodec
     public static string ReadUtf16(this ref CodecReader reader)
     {
         var bytes = reader.ReadBytes();
-        if (bytes.Length % sizeof(char) != 0)
-        {
-            throw new CodecException("a text ends inside a character");
-        }
-
+        CodecException.ThrowIf(bytes.Length % sizeof(char) != 0, "a text ends inside a character");
         return new(MemoryMarshal.Cast<byte, char>(bytes));
     }
 

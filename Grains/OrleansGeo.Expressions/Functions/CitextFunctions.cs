@@ -77,11 +77,7 @@ internal static class CitextFunctions
     // Unlike the function of text, it returns null for a part that does not exist. Lower case keeps the place of each character.
     private static string? SplitPart(string text, string delimiter, int number)
     {
-        if (delimiter.Length == 0)
-        {
-            throw SqlException.Unsupported("split_part of citext with an empty delimiter");
-        }
-
+        SqlException.UnsupportedIf(delimiter.Length == 0, "split_part of citext with an empty delimiter");
         var (lower, search) = (CitextBehavior.KeyOf(text), CitextBehavior.KeyOf(delimiter));
         var count = 0;
         foreach (var part in TextSearch.Split(lower, search))

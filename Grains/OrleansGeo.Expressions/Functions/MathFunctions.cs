@@ -114,11 +114,8 @@ internal static class MathFunctions
             throw new SqlException(SqlStates.NullNotAllowed, "the bounds of width_bucket must not be null");
         }
 
-        if (call.TypeOf(0).Collation is not null || call.TypeOf(1).Collation is not null)
-        {
-            throw SqlException.Unsupported("width_bucket with a collation");
-        }
-
+        SqlException.UnsupportedIf(
+            call.TypeOf(0).Collation is not null || call.TypeOf(1).Collation is not null, "width_bucket with a collation");
         var (low, high) = (0, bounds.Length);
         while (low < high)
         {

@@ -61,11 +61,7 @@ internal sealed partial class NumberPattern
     private static SqlValue Format(Invocation call)
     {
         var number = call.TypeOf(0).IsInteger ? new(call[0].AsInt64, 0) : call[0].AsNumeric;
-        if (!number.IsFinite)
-        {
-            throw SqlException.Unsupported("to_char of a number that is not finite");
-        }
-
+        SqlException.UnsupportedIf(!number.IsFinite, "to_char of a number that is not finite");
         return SqlValue.Text(new NumberWriter(new(call[1].AsText), number).Write());
     }
 

@@ -72,11 +72,7 @@ internal sealed class NumberReader(NumberPattern pattern, string text)
 
         // PostgreSQL would use up one place for each of its bytes.
         var next = Peek();
-        if (!char.IsAscii(next))
-        {
-            throw SqlException.Unsupported("a character outside of ASCII in the place of a digit");
-        }
-
+        SqlException.UnsupportedIf(!char.IsAscii(next), "a character outside of ASCII in the place of a digit");
         var isRead = next == '.' ? pattern.Has(".") && _fractionDigits is null
             : char.IsAsciiDigit(next) && _fractionDigits != pattern.FractionDigits;
         if (isRead)

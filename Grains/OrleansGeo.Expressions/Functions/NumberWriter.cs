@@ -77,11 +77,7 @@ internal sealed class NumberWriter
         }
         else if (_pattern.Has("PR"))
         {
-            if (_pattern.HasFixedSign)
-            {
-                throw SqlException.Unsupported("PR with another sign in the pattern of a number");
-            }
-
+            SqlException.UnsupportedIf(_pattern.HasFixedSign, "PR with another sign in the pattern of a number");
             (_prefix, _suffix) = _isNegative ? ("<", ">") : (_blank, _blank);
         }
         else if (!_pattern.Has("MI") && !_pattern.Has("SG"))

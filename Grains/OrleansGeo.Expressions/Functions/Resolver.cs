@@ -274,22 +274,14 @@ internal sealed class Resolver(EvaluationContext context)
     /// <param name="castTo">The array type of a cast that directly follows. It gives its type to the elements.</param>
     public Expression Array(ImmutableArray<Expression> elements, SqlType? castTo = null)
     {
-        if (elements.Any(element => element.Type.Element is not null))
-        {
-            throw SqlException.Unsupported("an array with several dimensions");
-        }
-
+        SqlException.UnsupportedIf(elements.Any(element => element.Type.Element is not null), "an array with several dimensions");
         if (castTo?.Element is { } target)
         {
             return CollationRules.Apply(
                 ArrayConstructor.Of([.. elements.Select(element => Convert(element, target, CastContext.Explicit))], target));
         }
 
-        if (elements.IsEmpty)
-        {
-            throw new SqlException(SqlStates.IndeterminateDatatype, "cannot determine type of empty array");
-        }
-
+        SqlException.ThrowIf(elements.IsEmpty, SqlStates.IndeterminateDatatype, "cannot determine type of empty array");
         var (unified, type) = Unify(elements, "ARRAY");
         return CollationRules.Apply(ArrayConstructor.Of(unified, type));
     }

@@ -35,11 +35,7 @@ internal static class TextFunctions
     /// <summary>Returns the counts of the items before the start of a substring, and before its end.</summary>
     public static (long Start, long End) SubstringBounds(long start, long count)
     {
-        if (count < 0)
-        {
-            throw new SqlException(SqlStates.SubstringError, "negative substring length not allowed");
-        }
-
+        SqlException.ThrowIf(count < 0, SqlStates.SubstringError, "negative substring length not allowed");
         return (Math.Max(start - 1, 0), Math.Max(start - 1 + count, 0));
     }
 
@@ -143,11 +139,7 @@ internal static class TextFunctions
 
     private static string SplitPart(string text, string separator, long position)
     {
-        if (position == 0)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, "field position must not be zero");
-        }
-
+        SqlException.ThrowIf(position == 0, SqlStates.InvalidParameterValue, "field position must not be zero");
         var parts = separator.Length == 0 ? [Range.All] : TextSearch.Split(text, separator);
         return text[parts.ElementAtOrDefault((int)(position > 0 ? position - 1 : parts.Count() + position))];
     }

@@ -44,11 +44,7 @@ internal static class UnicodeEscapes
         }
 
         var text = result.ToString();
-        if (!DatumText.IsWellFormed(text))
-        {
-            throw new SqlException(SqlStates.SyntaxError, "invalid surrogate pair");
-        }
-
+        SqlException.ThrowIf(!DatumText.IsWellFormed(text), SqlStates.SyntaxError, "invalid surrogate pair");
         return text;
     }
 }

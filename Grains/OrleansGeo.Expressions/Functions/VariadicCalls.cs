@@ -20,11 +20,7 @@ internal static class VariadicCalls
             array = resolver.Require(array, call.Function.Parameters[^1].ToArray(), "VARIADIC");
         }
 
-        if (array.Type.Element is null)
-        {
-            throw new SqlException(SqlStates.DatatypeMismatch, "VARIADIC argument must be an array");
-        }
-
+        SqlException.ThrowIf(array.Type.Element is null, SqlStates.DatatypeMismatch, "VARIADIC argument must be an array");
         return new Call(s_withArray[call.Function], [.. call.Arguments[..^1], array], call.Type);
     }
 

@@ -47,11 +47,7 @@ internal static class JsonBuilding
 
     public static string KeyOf(SqlValue value, SqlType type, EvaluationContext context)
     {
-        if (value.IsNull)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be null");
-        }
-
+        SqlException.ThrowIf(value.IsNull, SqlStates.InvalidParameterValue, "the key of a JSON object must not be null");
         if (type.Kind is TypeKind.Array or TypeKind.Record || type.IsJson)
         {
             throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be an array, a row or JSON");
@@ -61,13 +57,8 @@ internal static class JsonBuilding
     }
 
     /// <summary>Fails unless the arguments can be pairs of a key and a value.</summary>
-    public static void RequirePairs(Invocation call)
-    {
-        if (call.Count % 2 != 0)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, "argument list must have even number of elements");
-        }
-    }
+    public static void RequirePairs(Invocation call) =>
+        SqlException.ThrowIf(call.Count % 2 != 0, SqlStates.InvalidParameterValue, "argument list must have even number of elements");
 
     private static SqlValue BuildArray(Invocation call) =>
         Jsonb.OfElements(Enumerable.Range(0, call.Count).Select(i => From(call[i], call.TypeOf(i), call.Context))).ToValue();

@@ -101,11 +101,7 @@ internal static class JsonReshaping
         var pairs = call.Count == 1 ? first.Chunk(2).Select(static two => (First: two[0], Second: two[1])) : first.Zip(call[1].AsArray);
         return pairs.Select(static pair =>
         {
-            if (pair.First.IsNull)
-            {
-                throw new SqlException(SqlStates.NullNotAllowed, "a key must not be null");
-            }
-
+            SqlException.ThrowIf(pair.First.IsNull, SqlStates.NullNotAllowed, "a key must not be null");
             return (pair.First.AsText, pair.Second.IsNull ? Jsonb.Null : Jsonb.OfText(pair.Second.AsText));
         });
     }

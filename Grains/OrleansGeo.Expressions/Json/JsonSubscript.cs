@@ -55,11 +55,7 @@ internal static class JsonSubscript
 
         if (node.Kind != JsonKind.Array)
         {
-            if (node.IsScalar)
-            {
-                throw new SqlException(SqlStates.InvalidParameterValue, "cannot assign to a part of a JSON scalar");
-            }
-
+            SqlException.ThrowIf(node.IsScalar, SqlStates.InvalidParameterValue, "cannot assign to a part of a JSON scalar");
             return Jsonb.OfMembers(node.Members.Append((step, WithPart(node.Member(step), path[1..], part))));
         }
 

@@ -100,11 +100,7 @@ internal static class NetworkFunctions
     private static SqlValue Moved(NetworkAddress value, long distance)
     {
         var number = (BigInteger)value.Number + distance;
-        if (number.Sign < 0 || number > value.AllOnes)
-        {
-            throw new SqlException(SqlStates.NumericOutOfRange, "result is out of range");
-        }
-
+        SqlException.ThrowIf(number.Sign < 0 || number > value.AllOnes, SqlStates.NumericOutOfRange, "result is out of range");
         return (value with { Number = (UInt128)number }).ToValue();
     }
 }

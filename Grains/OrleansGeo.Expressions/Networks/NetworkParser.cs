@@ -44,11 +44,7 @@ internal static class NetworkParser
     // Without a mask, a network has that of its historical class, but at least all written octets.
     private static NetworkAddress? ParseV4Network(string text, int? mask)
     {
-        if (text is ['0', 'x' or 'X', _, ..])
-        {
-            throw SqlException.Unsupported("a cidr in hexadecimal digits");
-        }
-
+        SqlException.UnsupportedIf(text is ['0', 'x' or 'X', _, ..], "a cidr in hexadecimal digits");
         if (OctetsOf(text, allowsZeros: true) is not var (number, count))
         {
             return null;

@@ -16,11 +16,7 @@ internal static class NetworkText
     /// <summary>Returns a network without the octets after its mask.</summary>
     public static string Abbreviated(NetworkAddress value)
     {
-        if (value.Width != NetworkAddress.V4)
-        {
-            throw SqlException.Unsupported("abbrev of a cidr of IPv6");
-        }
-
+        SqlException.UnsupportedIf(value.Width != NetworkAddress.V4, "abbrev of a cidr of IPv6");
         return WithMask(Dotted(value.Number, Math.Max(1, (value.MaskLength + 7) / 8)), value);
     }
 

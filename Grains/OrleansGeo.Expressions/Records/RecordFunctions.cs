@@ -34,11 +34,7 @@ internal static class RecordFunctions
     // The parts of the text of a jsonb are the texts of its parts, so one reader serves both types.
     private static JsonElement Read(Invocation call)
     {
-        if (call.ResultType.Shape is null)
-        {
-            throw SqlException.Unsupported("a function that returns record without a column definition list");
-        }
-
+        SqlException.UnsupportedIf(call.ResultType.Shape is null, "a function that returns record without a column definition list");
         return VerbatimJsonFunctions.Read(SqlValue.Text(call.TypeOf(0).Format(call[0])));
     }
 
@@ -54,11 +50,7 @@ internal static class RecordFunctions
 
     private static SqlValue RecordOf(JsonElement node, Invocation call)
     {
-        if (node.ValueKind != JsonValueKind.Object)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, "a record needs a JSON object");
-        }
-
+        SqlException.ThrowIf(node.ValueKind != JsonValueKind.Object, SqlStates.InvalidParameterValue, "a record needs a JSON object");
         var members = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
         foreach (var member in node.EnumerateObject())
         {

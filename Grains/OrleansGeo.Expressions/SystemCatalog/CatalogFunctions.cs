@@ -84,11 +84,8 @@ internal static class CatalogFunctions
             (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, call[1].AsInt64, "pg_class")));
         Add("has_database_privilege", [text, text], flag, (known, call) =>
         {
-            if (!call[1].AsText.Equals("connect", StringComparison.OrdinalIgnoreCase))
-            {
-                throw SqlException.Unsupported("a privilege other than CONNECT");
-            }
-
+            SqlException.UnsupportedIf(
+                !call[1].AsText.Equals("connect", StringComparison.OrdinalIgnoreCase), "a privilege other than CONNECT");
             return SqlValue.Boolean(known.ListsDatabase(call[0].AsText));
         });
 

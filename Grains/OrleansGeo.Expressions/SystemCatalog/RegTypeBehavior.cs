@@ -13,11 +13,8 @@ internal sealed class RegTypeBehavior() : NamedOidBehavior(SqlType.RegType)
         }
         catch (SqlException missing) when (missing.State == SqlStates.UndefinedObject)
         {
-            if (!CatalogFunctions.ToRegClass(CatalogFunctions.CatalogOf(context), written.QualifiedName).IsNull)
-            {
-                throw SqlException.Unsupported("the row type of a table");
-            }
-
+            SqlException.UnsupportedIf(
+                !CatalogFunctions.ToRegClass(CatalogFunctions.CatalogOf(context), written.QualifiedName).IsNull, "the row type of a table");
             return default;
         }
     }

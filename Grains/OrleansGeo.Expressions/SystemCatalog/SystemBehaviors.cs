@@ -52,11 +52,7 @@ internal sealed class PlainOidBehavior() : OidBehavior(new(TypeKind.Oid))
 
     public override Datum Assign(Datum value, StoredType column, EvaluationContext context)
     {
-        if (value.AsInt64() is < 0 or > uint.MaxValue)
-        {
-            throw new SqlException(SqlStates.NumericOutOfRange, "oid out of range");
-        }
-
+        SqlException.ThrowIf(value.AsInt64() is < 0 or > uint.MaxValue, SqlStates.NumericOutOfRange, "oid out of range");
         return value;
     }
 }
@@ -211,11 +207,7 @@ internal sealed class LetterBehavior : StringBehavior
     {
         var isOctal = text is ['\\', >= '0' and <= '7', >= '0' and <= '7', >= '0' and <= '7'];
         var code = isOctal ? Convert.ToInt32(text[1..], fromBase: 8) : text.FirstOrDefault();
-        if (code > 0x7F)
-        {
-            throw SqlException.Unsupported("a \"char\" outside of ASCII");
-        }
-
+        SqlException.UnsupportedIf(code > 0x7F, "a \"char\" outside of ASCII");
         return SqlValue.Text(code == 0 ? "" : $"{(char)code}");
     }
 

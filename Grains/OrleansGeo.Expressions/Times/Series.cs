@@ -60,11 +60,7 @@ internal static class Series
 
     private static int Direction(int sign)
     {
-        if (sign == 0)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, "step size cannot equal zero");
-        }
-
+        SqlException.ThrowIf(sign == 0, SqlStates.InvalidParameterValue, "step size cannot equal zero");
         return sign;
     }
 }

@@ -64,11 +64,7 @@ internal sealed class TimeBehavior : CountingBehavior
     public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context)
     {
         var time = reader.Read<long>();
-        if (time is < 0 or > Calendar.Day)
-        {
-            throw new SqlException(SqlStates.DatetimeOverflow, "time out of range");
-        }
-
+        SqlException.ThrowIf(time is < 0 or > Calendar.Day, SqlStates.DatetimeOverflow, "time out of range");
         return SqlValue.Int64(time);
     }
 
@@ -78,11 +74,8 @@ internal sealed class TimeBehavior : CountingBehavior
 
     public override Datum Assign(Datum value, StoredType column, EvaluationContext context)
     {
-        if (value.AsString().Contains("now", StringComparison.OrdinalIgnoreCase))
-        {
-            throw SqlException.Unsupported("the time \"now\" outside of a statement");
-        }
-
+        SqlException.UnsupportedIf(
+            value.AsString().Contains("now", StringComparison.OrdinalIgnoreCase), "the time \"now\" outside of a statement");
         return base.Assign(value, column, context);
     }
 

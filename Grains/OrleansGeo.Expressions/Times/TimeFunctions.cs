@@ -191,11 +191,7 @@ internal static class TimeFunctions
             return timestamp;
         }
 
-        if (stride.Months != 0)
-        {
-            throw SqlException.Unsupported("date_bin with an interval of months or years");
-        }
-
+        SqlException.UnsupportedIf(stride.Months != 0, "date_bin with an interval of months or years");
         var length = stride.Length;
         if (length <= 0 || length > long.MaxValue)
         {

@@ -23,11 +23,7 @@ internal sealed class ExpressionCompiler(Func<int, int> slotOf)
     public Evaluator Compile(Expression expression)
     {
         Interrupts.Check();
-        if (++_depth > DepthMax || ++_nodes > NodesMax)
-        {
-            throw new SqlException(SqlStates.TooComplex, "the expression is too complex");
-        }
-
+        SqlException.ThrowIf(++_depth > DepthMax || ++_nodes > NodesMax, SqlStates.TooComplex, "the expression is too complex");
         var evaluator = expression.CreateEvaluator(this);
         return --_depth > 0 || expression.Children.IsEmpty ? evaluator : (row, context) => context.EvaluateBounded(evaluator, row);
     }

@@ -75,11 +75,7 @@ internal class NumericBehavior : TypeBehavior
     public override SqlValue Decode(ref CodecReader reader)
     {
         var (kind, scale, digits) = ((NumericKind)reader.ReadInt32(), reader.ReadInt32(), new BigInteger(reader.ReadBytes()));
-        if (!Enum.IsDefined(kind) || scale < 0)
-        {
-            throw new CodecException("a number has an unknown kind or a negative scale");
-        }
-
+        CodecException.ThrowIf(!Enum.IsDefined(kind) || scale < 0, "a number has an unknown kind or a negative scale");
         return ValueCodec.Checked(new Numeric(digits, scale, kind).ToValue);
     }
 

@@ -40,11 +40,7 @@ internal abstract class StringBehavior : TypeBehavior
 
     public override SqlValue Parse(string text, EvaluationContext context)
     {
-        if (text.Contains('\0'))
-        {
-            throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\": 0x00");
-        }
-
+        SqlException.ThrowIf(text.Contains('\0'), SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\": 0x00");
         return SqlValue.Text(text);
     }
 

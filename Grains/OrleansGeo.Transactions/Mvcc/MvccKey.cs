@@ -46,11 +46,7 @@ internal static class MvccKey
     /// <summary>The user key in a storage key without its timestamp.</summary>
     public static Key DecodeKey(ReadOnlySpan<byte> prefix)
     {
-        if (prefix.IsEmpty || prefix[0] != Prefix)
-        {
-            throw new CodecException("a version's storage key does not begin with 0x04");
-        }
-
+        CodecException.ThrowIf(prefix.IsEmpty || prefix[0] != Prefix, "a version's storage key does not begin with 0x04");
         var key = EscapedKey.Read(prefix[1..], out var length);
         if (length != prefix.Length - 1)
         {
@@ -63,11 +59,7 @@ internal static class MvccKey
     /// <summary>A version's storage key without its timestamp.</summary>
     public static ReadOnlySpan<byte> PrefixOf(ReadOnlySpan<byte> storageKey)
     {
-        if (storageKey.Length <= TimestampLength)
-        {
-            throw new CodecException("a version's storage key is too short");
-        }
-
+        CodecException.ThrowIf(storageKey.Length <= TimestampLength, "a version's storage key is too short");
         return storageKey[..^TimestampLength];
     }
 

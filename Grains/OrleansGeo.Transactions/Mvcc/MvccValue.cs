@@ -45,11 +45,7 @@ internal readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombsto
     /// <exception cref="CodecException">It is neither.</exception>
     public static bool IsStoredTombstone(ReadOnlySpan<byte> stored)
     {
-        if (stored.IsEmpty)
-        {
-            throw new CodecException("a version is empty");
-        }
-
+        CodecException.ThrowIf(stored.IsEmpty, "a version is empty");
         return (stored[0], stored.Length) switch
         {
             (ValueKind, _) => false,

@@ -76,18 +76,10 @@ internal static class RequestRecordKey
     /// <exception cref="CodecException">The bytes are not a record's storage key.</exception>
     public static (Key Anchor, byte[] RequestId) Decode(ReadOnlySpan<byte> storageKey)
     {
-        if (storageKey.IsEmpty || storageKey[0] != Prefix)
-        {
-            throw new CodecException("a request record's storage key does not begin with 0x03");
-        }
-
+        CodecException.ThrowIf(storageKey.IsEmpty || storageKey[0] != Prefix, "a request record's storage key does not begin with 0x03");
         var anchor = EscapedKey.Read(storageKey[1..], out var length);
         var id = storageKey[(1 + length)..];
-        if (id.IsEmpty)
-        {
-            throw new CodecException("a request record's storage key has no request id");
-        }
-
+        CodecException.ThrowIf(id.IsEmpty, "a request record's storage key has no request id");
         return (anchor, id.ToArray());
     }
 

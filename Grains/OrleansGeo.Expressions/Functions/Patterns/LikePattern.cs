@@ -76,11 +76,7 @@ internal static class LikePattern
             return pattern[p];
         }
 
-        if (p + 1 >= pattern.Length)
-        {
-            throw new SqlException(SqlStates.InvalidEscapeSequence, "LIKE pattern must not end with escape character");
-        }
-
+        SqlException.ThrowIf(p + 1 >= pattern.Length, SqlStates.InvalidEscapeSequence, "LIKE pattern must not end with escape character");
         return pattern[p + 1];
     }
 }

@@ -27,11 +27,7 @@ internal static class SimilarPattern
         {
             if (isEscaped)
             {
-                if (next == "\"" && depth == 0)
-                {
-                    throw SqlException.Unsupported("a marker in SIMILAR TO");
-                }
-
+                SqlException.UnsupportedIf(next == "\"" && depth == 0, "a marker in SIMILAR TO");
                 result.AppendBounded($"\\{next}");
                 isEscaped = false;
             }

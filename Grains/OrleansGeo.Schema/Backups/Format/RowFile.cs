@@ -18,11 +18,7 @@ internal sealed record RowFile(string? Previous, Key Next, IReadOnlyList<FoundVa
     public static RowFile Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new CodecReader(bytes);
-        if (!reader.ReadRaw(Magic.Length).SequenceEqual(Magic))
-        {
-            throw new CodecException("it is not a file of rows");
-        }
-
+        CodecException.ThrowIf(!reader.ReadRaw(Magic.Length).SequenceEqual(Magic), "it is not a file of rows");
         reader.ReadVersion("a file of rows", Version);
         var file = new RowFile(
             reader.ReadOptionalString(), reader.ReadKey(),
@@ -33,11 +29,7 @@ internal sealed record RowFile(string? Previous, Key Next, IReadOnlyList<FoundVa
             throw new CodecException("its previous file has an invalid name");
         }
 
-        if (!AreOfOnePartition(file.Rows))
-        {
-            throw new CodecException("its keys are not those of the rows of one partition");
-        }
-
+        CodecException.ThrowIf(!AreOfOnePartition(file.Rows), "its keys are not those of the rows of one partition");
         return file;
     }
 

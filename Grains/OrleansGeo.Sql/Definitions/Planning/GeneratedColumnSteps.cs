@@ -84,10 +84,7 @@ internal static class GeneratedColumnSteps
             return;
         }
 
-        if (set.Using is not null)
-        {
-            throw SqlException.Unsupported("USING for a generated column", offset);
-        }
+        SqlException.UnsupportedIf(set.Using is not null, "USING for a generated column", offset);
 
         // PostgreSQL converts the stored values, and here they are computed again.
         if (GeneratedColumns.Bind(column, table.Spec) is Cast { Type: var from } && !RoundAlike(from, to))

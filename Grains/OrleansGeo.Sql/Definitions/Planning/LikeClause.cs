@@ -102,11 +102,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 
     private static TableDescriptor SourceOf(DefinitionCatalog catalog, TableSyntax name)
     {
-        if (catalog.IsView(name))
-        {
-            throw SqlException.Unsupported("LIKE with a view", name.Offset);
-        }
-
+        SqlException.UnsupportedIf(catalog.IsView(name), "LIKE with a view", name.Offset);
         return catalog.InfoOf((catalog.FindTable(name) ?? throw catalog.Missing(name)).Name);
     }
 

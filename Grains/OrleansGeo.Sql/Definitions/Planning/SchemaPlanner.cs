@@ -72,11 +72,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         }
 
         CheckName(name);
-        if (CollationsOf(schema).Any())
-        {
-            throw SqlException.Unsupported("a new name for a schema that has collations", schema.Offset);
-        }
-
+        SqlException.UnsupportedIf(CollationsOf(schema).Any(), "a new name for a schema that has collations", schema.Offset);
         Change(name, exists: true, catalog.Database.SchemaComments.GetValueOrDefault(schema.Text));
         foreach (var table in MembersOf(schema).Select(static one => one.Record))
         {
