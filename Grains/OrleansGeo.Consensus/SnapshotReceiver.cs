@@ -11,12 +11,8 @@ internal sealed record SnapshotPartInfo(
     long Snapshot, SnapshotPoint Point, ReadOnlyMemory<byte> Position, ReadOnlyMemory<byte> Next, bool IsLast, bool IsIntact);
 
 /// <summary>An action that a <see cref="SnapshotReceiver"/> requests. Actions are performed in order.</summary>
-internal abstract record SnapshotReceiverEffect
+internal closed record SnapshotReceiverEffect
 {
-    private SnapshotReceiverEffect()
-    {
-    }
-
     /// <summary>Request the part after a position, of a given snapshot or, with id 0, of a new one that reaches an index.</summary>
     public sealed record Ask(NodeId Source, long Snapshot, LogIndex AtLeast, ReadOnlyMemory<byte> Position) : SnapshotReceiverEffect;
 

@@ -26,13 +26,9 @@ internal sealed record PlacementRequest(ImmutableArray<PlacementNode> Nodes, Reg
     ];
 }
 
-/// <summary>The placement of a range, or the reason why there is none. Closed.</summary>
-internal abstract record PlacementResult
+/// <summary>The placement of a range, or the reason why there is none.</summary>
+internal closed record PlacementResult
 {
-    private PlacementResult()
-    {
-    }
-
     /// <summary>A placement that meets the goal or, for an existing range, the best one available. Node lists are sorted.</summary>
     /// <param name="Voters">The voters, witnesses included.</param>
     /// <param name="NonVoters">The replicas that do not vote and serve stale reads.</param>

@@ -1,12 +1,8 @@
 namespace OrleansGeo.Placement;
 
-/// <summary>The next change of a range's placement. Closed. Each step is one entry in the range's log, or waits for one.</summary>
-internal abstract record RangeStep
+/// <summary>The next change of a range's placement. Each step is one entry in the range's log, or waits for one.</summary>
+internal closed record RangeStep
 {
-    private RangeStep()
-    {
-    }
-
     /// <summary>Change the replicas: non-voters directly, voters through a joint configuration.</summary>
     public sealed record Change(ReplicaSet Target) : RangeStep;
 

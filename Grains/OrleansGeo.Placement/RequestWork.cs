@@ -9,12 +9,8 @@ namespace OrleansGeo.Placement;
 /// costs a round trip to the farthest region instead.
 /// </para>
 /// </summary>
-internal abstract record RequestWork
+internal closed record RequestWork
 {
-    private RequestWork()
-    {
-    }
-
     /// <summary>No calls.</summary>
     public static RequestWork None { get; } = new InTurn([]);
 

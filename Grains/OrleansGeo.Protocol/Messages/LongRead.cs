@@ -40,7 +40,7 @@ internal abstract class LongRead(RangeId range)
     public RangeOutcome Later() => new RangeOutcome.Expired(false) { Rest = this };
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>If set, this is not the answer yet: the node continues the read before it replies. It is never encoded.</summary>
     internal LongRead? Rest { get; init; }

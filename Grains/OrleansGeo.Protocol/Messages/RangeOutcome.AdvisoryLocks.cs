@@ -1,6 +1,6 @@
 namespace OrleansGeo.Protocol;
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to an operation of advisory locks.</summary>
     /// <param name="IsDone">The lock is granted, or was held before its release, or the transaction may commit.</param>

@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Protocol;
 
 // The outcomes of transactions and of their row locks.
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>
     /// This copy of a write was not executed, because the stored rows of its keys are too large to evaluate at once.

@@ -3,14 +3,10 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
-/// <summary>The answers of ranges. Closed.</summary>
+/// <summary>The answers of ranges.</summary>
 [Encoded]
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
-    private RangeOutcome()
-    {
-    }
-
     /// <summary>Values of the keys, in the order of the request, all read at one timestamp.</summary>
     [Encoded(1)]
     public sealed record Found(ImmutableArray<FoundValue> Values, HlcTimestamp ReadAt, bool Strong, NodeId Leaseholder) : RangeOutcome;

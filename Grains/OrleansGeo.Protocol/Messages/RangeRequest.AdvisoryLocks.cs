@@ -3,7 +3,7 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Protocol;
 
 // The operations of advisory locks. The gateway of the receiving node answers each with an AdvisoryAnswer.
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>Adds an entry to the record of a lock, unless it is there. Any node can do it, but the leaseholder is nearest.</summary>
     /// <param name="Lock">The key of the record.</param>

@@ -15,7 +15,7 @@ internal readonly record struct VersionPosition(Key Key, HlcTimestamp Version)
 [Encoded]
 internal sealed record DigestScope(VersionPosition From, VersionPosition To, HlcTimestamp Since, HlcTimestamp At);
 
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>Asks the replica of the receiving node for a digest of its data.</summary>
     /// <param name="Scope">The versions.</param>
@@ -24,7 +24,7 @@ internal abstract partial record RangeOperation
     public sealed record Digest(DigestScope Scope, bool MayNarrow) : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.Digest"/>: the size and the CRC-32C of the versions in a scope.</summary>
     [Encoded(110)]

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 // The operation and the outcome of estimates.
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>Asks the leaseholder for the approximate number of keys with a value in a span of its range.</summary>
     [Encoded(76)]
@@ -22,7 +22,7 @@ internal abstract partial record RangeOperation
     public sealed record OutdateSamples : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.EstimateRows"/>.</summary>
     [Encoded(76)]

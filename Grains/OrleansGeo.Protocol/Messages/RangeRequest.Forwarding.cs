@@ -9,7 +9,7 @@ namespace OrleansGeo.Protocol;
 [Encoded]
 internal sealed record ForwardedTable(string Database, string Table, HlcTimestamp Version);
 
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// A client's whole request, for the gateway of a node in the region of its rows. The answer is a <see cref="RangeOutcome.Executed"/>;
@@ -24,7 +24,7 @@ internal abstract partial record RangeOperation
         ImmutableArray<byte> Request, RequestName Name, ImmutableArray<ForwardedTable> Tables, HlcTimestamp Session) : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to a <see cref="RangeOperation.Forward"/>.</summary>
     /// <param name="Answer">The result or error in the format of <see cref="Wire.StoreWire"/>.</param>

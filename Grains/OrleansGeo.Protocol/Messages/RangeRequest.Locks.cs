@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Protocol;
 
 // The operations of row locks. See docs/adr/0042.
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// Locks keys of the range in the memory of the leaseholder's node. Until all are locked, the answer is

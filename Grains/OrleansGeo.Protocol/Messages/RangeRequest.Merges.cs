@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 // The operations and outcomes of merges.
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// An operation of a caller that knows a certain generation of the range. The range rejects it if it has merged since. Callers rely on
@@ -15,7 +15,7 @@ internal abstract partial record RangeOperation
     public sealed record Freeze(long Generation) : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>Everything that the left neighbour of a frozen range needs to take it over.</summary>
     /// <param name="Range">The frozen range.</param>

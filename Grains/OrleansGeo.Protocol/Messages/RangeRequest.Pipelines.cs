@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Protocol;
 
 // The operations of pipelined commits. See docs/adr/0075.
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// Tells the receiving node that the owner of a lock is committing. A waiter of the owner's node then gets the lock too, if it

@@ -52,7 +52,7 @@ internal sealed record RunResult(HlcTimestamp Version, int Rows, bool IsDeclined
 [Encoded]
 internal readonly record struct KeptRow(int Position, HlcTimestamp Version);
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to a run. The decision is durable at a quorum and applied at the leaseholder.</summary>
     [Encoded(90)]

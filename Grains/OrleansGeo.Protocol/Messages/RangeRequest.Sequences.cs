@@ -1,6 +1,6 @@
 namespace OrleansGeo.Protocol;
 
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// Takes the next values of the sequence of a column from the gateway of the receiving node. Answered with
@@ -16,7 +16,7 @@ internal abstract partial record RangeOperation
     public sealed record ReturnSequenceValues(Key Counter, HlcTimestamp Version) : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>Values of a sequence.</summary>
     /// <param name="Values">None if the node has not done what was asked.</param>

@@ -14,7 +14,7 @@ internal sealed record RangePart(RangeId Range, KeySpan Span, long Generation, i
 [Encoded]
 internal sealed record UnansweredPart(int Position, NodeId Hint);
 
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// Asks a node for the <see cref="LatestTimestamp"/> of several of its ranges.
@@ -30,7 +30,7 @@ internal abstract partial record RangeOperation
     public sealed record ConfirmLeases(ImmutableArray<RangePart> Parts) : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.LatestTimestamps"/>.</summary>
     /// <param name="Latest">The highest timestamp of the parts that were answered.</param>

@@ -2,7 +2,7 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// Writes intents of a transaction on keys of this range. The intents are evaluated and the keys locked now. Answered with

@@ -43,14 +43,10 @@ internal sealed class RangeReply : NodeMessage
     public required RangeOutcome Outcome { get; init; }
 }
 
-/// <summary>The operations of ranges. Closed.</summary>
+/// <summary>The operations of ranges.</summary>
 [Encoded]
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
-    private RangeOperation()
-    {
-    }
-
     /// <summary>
     /// Reads the newest versions of keys. If <paramref name="At"/> is null, the read is strong: the leaseholder serves it at a timestamp of
     /// its choice. Otherwise, any replica serves it for which that timestamp is resolved, else the leaseholder.

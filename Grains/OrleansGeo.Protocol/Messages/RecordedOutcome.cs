@@ -7,17 +7,13 @@ namespace OrleansGeo.Protocol;
 /// refused; or being executed by a transaction attempt. Values are not stored: they are read again at the version.
 /// </summary>
 [Encoded]
-internal abstract record RecordedOutcome
+internal closed record RecordedOutcome
 {
     private static readonly RecordFormat<RecordedOutcome> s_format =
         new("a recorded outcome", ProtocolCodec.Write, ProtocolCodec.ReadRecordedOutcome);
 
     // The version of the fields, and the number of the case.
     private static readonly byte[] s_startOfRun = new Run(new(HlcTimestamp.Zero, 0, false, 0, [])).Encode()[..2];
-
-    private RecordedOutcome()
-    {
-    }
 
     /// <summary>Executed at a version.</summary>
     [Encoded(1)]

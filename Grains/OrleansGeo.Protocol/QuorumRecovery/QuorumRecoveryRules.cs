@@ -3,12 +3,8 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The decision about a range that seems to have lost its quorum permanently.</summary>
-internal abstract record QuorumRecoveryChoice
+internal closed record QuorumRecoveryChoice
 {
-    private QuorumRecoveryChoice()
-    {
-    }
-
     /// <summary>A node leads the range, so it is not lost.</summary>
     public sealed record IsServed : QuorumRecoveryChoice;
 

@@ -15,7 +15,7 @@ internal sealed record SurvivingReplica(
     RangeDescriptor Descriptor, Term Term, LogIndex Through, HlcTimestamp Closed, HlcTimestamp FirstIntent, NodeId Leader,
     bool IsLogOnly);
 
-internal abstract partial record RangeOperation
+internal closed partial record RangeOperation
 {
     /// <summary>
     /// Returns what the receiving node has of these keys, in whatever ranges it last knew them. Used for ranges that lost their quorum.
@@ -35,7 +35,7 @@ internal abstract partial record RangeOperation
     public sealed record ReadLeftBehind(RangeId Lost, Key After, HlcTimestamp AfterVersion, int RowsMax) : RangeOperation;
 }
 
-internal abstract partial record RangeOutcome
+internal closed partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.FindSurvivors"/>.</summary>
     [Encoded(40)]

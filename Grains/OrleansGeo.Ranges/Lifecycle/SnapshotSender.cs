@@ -1,12 +1,8 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>The next action of a <see cref="SnapshotSender"/>, for the engine to perform.</summary>
-internal abstract record SnapshotSenderEffect
+internal closed record SnapshotSenderEffect
 {
-    private SnapshotSenderEffect()
-    {
-    }
-
     /// <summary>Take a snapshot of a range that has applied at least an index, then call <see cref="SnapshotSender.Opened"/>.</summary>
     public sealed record Open(long Snapshot, RangeId Range, LogIndex AtLeast, NodeId To) : SnapshotSenderEffect;
 

@@ -1,14 +1,10 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>The decision about a request, based on the record stored under its id.</summary>
-internal abstract record RequestDecision
+internal closed record RequestDecision
 {
     /// <summary>Test builds only: a request that was executed is executed again.</summary>
     public const string BugDoesTwice = "request-record-does-twice";
-
-    private RequestDecision()
-    {
-    }
 
     /// <summary>There is no record: execute the request.</summary>
     public sealed record Fresh : RequestDecision;

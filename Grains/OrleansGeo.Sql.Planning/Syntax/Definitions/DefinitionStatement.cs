@@ -159,11 +159,9 @@ internal sealed record DatabaseSettings
     public bool? IsRestricted { get; init; }
 }
 
-/// <summary>The change of ALTER DATABASE. Closed.</summary>
-internal abstract record DatabaseAction
+/// <summary>The change of ALTER DATABASE.</summary>
+internal closed record DatabaseAction
 {
-    private DatabaseAction() { }
-
     public sealed record Set(DatabaseSettings Settings) : DatabaseAction;
 
     /// <summary>SET or RESET of a setting of connections. A name of null stands for all, and a value of null removes the default.</summary>

@@ -144,11 +144,9 @@ internal sealed record StorageParameter(Identifier Name, string Value)
     public const string Rehome = "rehome";
 }
 
-/// <summary>One action of ALTER TABLE. Closed.</summary>
-internal abstract record TableAction
+/// <summary>One action of ALTER TABLE.</summary>
+internal closed record TableAction
 {
-    private TableAction() { }
-
     public int Offset { get; init; }
 
     public sealed record AddColumn(bool IfNotExists, ColumnDefinition Column, ImmutableArray<ConstraintSyntax> Constraints) : TableAction;

@@ -87,20 +87,29 @@ internal sealed class DefinitionPlan
     private static string NoticeOf(SqlException error) => $"{error.Message}, skipping";
 }
 
-/// <summary>One change of the catalog. Closed.</summary>
-internal abstract record DefinitionStep
+/// <summary>One change of the catalog.</summary>
+/// <param name="Request">The request of REST that has the effect of the step, or the change that only a draft can make.</param>
+internal closed record DefinitionStep(object Request)
 {
-    private DefinitionStep()
-    {
-    }
-
     public int Offset { get; init; }
 
-    /// <summary>The request of REST that has the effect of the step.</summary>
-    public abstract object Request { get; }
-
     /// <summary>The step in the audit log.</summary>
-    public abstract AuditName Audited { get; }
+    public AuditName Audited => this switch
+    {
+        OnTable step => step.Call.Audited!.Value,
+        OnDatabase step => step.Call.Audited!.Value,
+        Operation step => step.Call.Audited!.Value,
+        Replace => new("rewriteTable", TablePath),
+        Comment => new("setComment", TablePath),
+        OnIndex step => new("changeIndex", $"{TablePath}/{step.Change.Index}"),
+        OnForeignKey step => new("changeForeignKey", $"{TablePath}/{step.Change.Name}"),
+        OnDefinition step => new(step.Action, TablePath),
+        OnSequence step => new(step.Change is SequenceChange.Drop ? "dropSequence" : "changeSequence", TablePath),
+        OnSchema(var database, { Collation: { } collation } change) =>
+            new(change.Exists ? "createCollation" : "dropCollation", $"{database}/{QualifiedNames.Join(change.Name, collation.Name)}"),
+        OnSchema(var database, var change) =>
+            new(change.KeepsTables ? "setComment" : change.Exists ? "createSchema" : "dropSchema", $"{database}/{change.Name}"),
+    };
 
     /// <summary>The existing table that it changes; null if there is none.</summary>
     public TableRef? Table => (Request as TableRequest<TableInfo>)?.Table ?? (Request as TableRequest<OperationInfo>)?.Table
@@ -124,94 +133,44 @@ internal abstract record DefinitionStep
     /// <summary>The code of an error of the store that is only a notice.</summary>
     public (string Code, string Notice)? Excuse { get; init; }
 
-    public sealed record OnTable(StoreRequest<TableInfo> Call) : DefinitionStep
-    {
-        public override object Request => Call;
+    private string TablePath => $"{Table?.Database}/{Table?.Table}";
 
-        public override AuditName Audited => Call.Audited!.Value;
-    }
+    public sealed record OnTable(StoreRequest<TableInfo> Call) : DefinitionStep(Call);
 
     /// <summary>A change that REST does not have. Only a draft can make it.</summary>
-    public sealed record Replace(TableReplacement Change) : DefinitionStep
-    {
-        public override object Request => Change;
-
-        public override AuditName Audited => new("rewriteTable", $"{Change.Table.Database}/{Change.Table.Table}");
-    }
+    public sealed record Replace(TableReplacement Change) : DefinitionStep(Change);
 
     /// <summary>Sets a comment in a table. Only a draft can do that.</summary>
-    public sealed record Comment(CommentChange Change) : DefinitionStep
-    {
-        public override object Request => Change;
-
-        public override AuditName Audited => new("setComment", $"{Change.Table.Database}/{Change.Table.Table}");
-    }
+    public sealed record Comment(CommentChange Change) : DefinitionStep(Change);
 
     /// <summary>Makes an index a constraint. Only a draft can do that.</summary>
-    public sealed record OnIndex(IndexChange Change) : DefinitionStep
-    {
-        public override object Request => Change;
-
-        public override AuditName Audited => new("changeIndex", $"{Change.Table.Database}/{Change.Table.Table}/{Change.Index}");
-    }
+    public sealed record OnIndex(IndexChange Change) : DefinitionStep(Change);
 
     /// <summary>Changes when a foreign key is checked. Only a draft can do that.</summary>
-    public sealed record OnForeignKey(ForeignKeyChange Change) : DefinitionStep
-    {
-        public override object Request => Change;
-
-        public override AuditName Audited => new("changeForeignKey", $"{Change.Table.Database}/{Change.Table.Table}/{Change.Name}");
-    }
+    public sealed record OnForeignKey(ForeignKeyChange Change) : DefinitionStep(Change);
 
     /// <summary>Changes or drops a view, routines, a type or triggers. Only a draft can do that.</summary>
     /// <param name="Change">The change.</param>
     /// <param name="Action">Its name in the audit log.</param>
-    public sealed record OnDefinition(DefinitionChange Change, string Action) : DefinitionStep
-    {
-        public override object Request => Change;
-
-        public override AuditName Audited => new(Action, $"{Change.Table.Database}/{Change.Table.Table}");
-    }
+    public sealed record OnDefinition(DefinitionChange Change, string Action) : DefinitionStep(Change);
 
     /// <summary>Changes or drops a sequence. Only a draft can do that.</summary>
-    public sealed record OnSequence(SequenceChange Change) : DefinitionStep
-    {
-        public override object Request => Change;
-
-        public override AuditName Audited =>
-            new(Change is SequenceChange.Drop ? "dropSequence" : "changeSequence", $"{Change.Table.Database}/{Change.Table.Table}");
-    }
+    public sealed record OnSequence(SequenceChange Change) : DefinitionStep(Change);
 
     /// <summary>Creates or drops an empty schema, or sets its comment. Only a draft can do that.</summary>
     /// <param name="Database">The name of its database.</param>
     /// <param name="Change">The change.</param>
-    public sealed record OnSchema(string Database, SchemaChange Change) : DefinitionStep
-    {
-        public override object Request => Change;
+    public sealed record OnSchema(string Database, SchemaChange Change) : DefinitionStep(Change);
 
-        public override AuditName Audited => Change.Collation is { } collation
-            ? new(Change.Exists ? "createCollation" : "dropCollation", $"{Database}/{QualifiedNames.Join(Change.Name, collation.Name)}")
-            : new(Change.KeepsTables ? "setComment" : Change.Exists ? "createSchema" : "dropSchema", $"{Database}/{Change.Name}");
-    }
-
-    public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep
-    {
-        public override object Request => Call;
-
-        public override AuditName Audited => Call.Audited!.Value;
-    }
+    public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep(Call);
 
     /// <summary>A call that begins an operation. The step ends with that.</summary>
     /// <param name="Call">The call.</param>
     /// <param name="IsInEffect">Tells from the catalog whether the operation was done, when its record is not kept any more.</param>
-    public sealed record Operation(StoreRequest<OperationInfo> Call, Func<SystemView, bool> IsInEffect) : DefinitionStep
+    public sealed record Operation(StoreRequest<OperationInfo> Call, Func<SystemView, bool> IsInEffect) : DefinitionStep(Call)
     {
         /// <summary>The error if rows violate the change, instead of that of the operation.</summary>
         public SqlException? Violation { get; init; }
-
-        public override object Request => Call;
-
-        public override AuditName Audited => Call.Audited!.Value;
 
         /// <summary>Returns null for an operation that is done.</summary>
         public SqlException? ErrorOf(OperationRecord ended) => ended.State switch
