@@ -9,7 +9,6 @@ internal static class SqlStates
     public const string NoActiveHandler = "0Z002";
     public const string CaseNotFound = "20000";
     public const string CardinalityViolation = "21000";
-    public const string DataException = "22000";
     public const string StringTooLong = "22001";
     public const string NumericOutOfRange = "22003";
     public const string NullNotAllowed = "22004";

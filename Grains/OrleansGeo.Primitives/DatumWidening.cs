@@ -17,7 +17,4 @@ public static class DatumWidening
         Widens(type, value.Type) && !value.IsLongDecimal
             && value.AsDecimal() is { Scale: 0 } and >= long.MinValue and <= long.MaxValue and var number
             ? Datum.FromInt64((long)number) : value;
-
-    /// <summary>Compares two values in the wider one of their types.</summary>
-    public static int Compare(Datum a, Datum b) => a.Type == b.Type ? a.CompareTo(b) : To(b.Type, a).CompareTo(To(a.Type, b));
 }

@@ -50,9 +50,6 @@ public interface IStorageEngine : IOrderedReader, IDisposable
     {
     }
 
-    /// <summary>Writes a complete copy of the store into a folder that must not exist yet. Only for engines that use files.</summary>
-    void Checkpoint(string folder);
-
     /// <summary>Estimates the bytes of the pairs in a span, including memory. Cheap, and wrong by up to some tens of percent.</summary>
     long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end);
 

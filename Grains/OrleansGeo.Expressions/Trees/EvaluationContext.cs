@@ -34,7 +34,6 @@ internal sealed class EvaluationContext
 
     private const int CheckedBytesShift = 16;
 
-    private SqlValue[] _outer = [];
     private long _workLeftBytes = long.MaxValue;
 
     public IReadOnlyList<SqlValue> Parameters { get; set; } = [];
@@ -158,18 +157,5 @@ internal sealed class EvaluationContext
         var value = type.Parse(text, this);
         _workLeftBytes = long.MaxValue;
         return value;
-    }
-
-    /// <summary>Returns the value of a column of an enclosing query.</summary>
-    public SqlValue Outer(int column) => _outer[column];
-
-    public void SetOuter(int column, SqlValue value)
-    {
-        if (column >= _outer.Length)
-        {
-            Array.Resize(ref _outer, 2 * (column + 1));
-        }
-
-        _outer[column] = value;
     }
 }

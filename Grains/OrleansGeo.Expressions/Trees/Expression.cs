@@ -127,7 +127,12 @@ internal sealed record ColumnRef(int Column, SqlType Type) : Expression(Type)
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
     {
         var (column, slot) = (Column, compiler.SlotOf(Column));
-        return slot >= 0 ? (row, _) => row[slot] : (_, context) => context.Outer(column);
+        if (slot < 0)
+        {
+            return (_, _) => throw new InvalidOperationException($"the column {column} is not in the row");
+        }
+
+        return (row, _) => row[slot];
     }
 }
 

@@ -114,9 +114,6 @@ public sealed class MemoryEngine : IStorageEngine
         }
     }
 
-    /// <summary>Not supported, because there are no files.</summary>
-    public void Checkpoint(string folder) => throw new NotSupportedException("A store in memory keeps no files to copy.");
-
     public long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();

@@ -192,26 +192,6 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     public ValueTask SyncAsync() =>
         Unusable() is { } problem ? ValueTask.FromException(problem) : new(_syncs.SyncAsync());
 
-    public void Checkpoint(string folder)
-    {
-        ThrowIfUnusable();
-        if (Path.Exists(folder))
-        {
-            throw new IOException($"A checkpoint needs a folder that does not exist yet, but {folder} exists.");
-        }
-
-        SyncLog();
-        StoreYoung();
-        byte* error = null;
-        using var checkpoint = new NativeHandle(
-            RocksDbNative.CheckpointCreate(_db.Value, &error), static (_, value) => RocksDbNative.CheckpointDestroy(value), _count, _db);
-        ThrowOnCheckpoint(folder, error);
-        // Zero: flush the memory first, so that the copy needs no log.
-        RocksDbNative.CheckpointWrite(checkpoint.Value, Path.GetFullPath(folder), 0, &error);
-        ThrowOnCheckpoint(folder, error);
-        DurableFolder.Create(Path.Combine(Path.GetFullPath(folder), LogFolder));
-    }
-
     public long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
@@ -402,14 +382,6 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         DamagedStore.Mark(Folder, message);
         Interlocked.CompareExchange(ref _failure, damage, null);
         return damage;
-    }
-
-    private static void ThrowOnCheckpoint(string folder, byte* error)
-    {
-        if (RocksDbError.Take(error) is { } text)
-        {
-            throw new IOException($"The checkpoint into {folder} failed: {text}");
-        }
     }
 
     private Exception? Unusable() =>

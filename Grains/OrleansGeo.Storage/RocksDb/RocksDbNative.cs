@@ -80,15 +80,6 @@ internal static unsafe partial class RocksDbNative
     [LibraryImport(Library, EntryPoint = "rocksdb_release_snapshot")]
     internal static partial void ReleaseSnapshot(nint db, nint snapshot);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_create")]
-    internal static partial nint CheckpointCreate(nint db, byte** error);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_create", StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial void CheckpointWrite(nint checkpoint, string folder, ulong logSizeForFlush, byte** error);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_destroy")]
-    internal static partial void CheckpointDestroy(nint checkpoint);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_create_iterator")]
     internal static partial nint CreateIterator(nint db, nint readOptions);
 

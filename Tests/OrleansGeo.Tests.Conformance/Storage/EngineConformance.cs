@@ -355,28 +355,6 @@ public abstract class EngineConformance<THarness> : IDisposable
     public void Size_estimate_follows_the_bytes_of_many_small_batches() => AssertEstimates(putsPerBatch: 1);
 
     [Fact]
-    public void Checkpoint_is_a_store_with_the_state_of_its_creation()
-    {
-        using var engine = Harness.Open();
-        engine.PutAll("a", "b");
-        var folder = Harness.NewFolder();
-        if (!Harness.KeepsFiles)
-        {
-            Assert.Throws<NotSupportedException>(() => engine.Checkpoint(folder));
-            return;
-        }
-
-        engine.Checkpoint(folder);
-        engine.PutAll("c");
-        using var copy = Harness.OpenAt(folder);
-        copy.PutAll("d");
-        Assert.Equal("a b d", copy.Keys());
-        Assert.Equal("a b c", engine.Keys());
-        Assert.Throws<IOException>(() => engine.Checkpoint(folder));
-        Assert.Null(engine.Failure);
-    }
-
-    [Fact]
     public async Task Full_disk_stops_the_engine_permanently_without_losing_durable_data()
     {
         using (var engine = Harness.Open())

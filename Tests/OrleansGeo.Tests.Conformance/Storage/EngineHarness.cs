@@ -7,23 +7,14 @@ namespace OrleansGeo.Tests.Conformance.Storage;
 /// <summary>The storage of an engine during a test, and the faults that every storage supports.</summary>
 public abstract class EngineHarness : IDisposable
 {
-    /// <summary>True if the engine uses files.</summary>
-    public abstract bool KeepsFiles { get; }
-
     /// <summary>Opens the engine with the existing data.</summary>
     public abstract IStorageEngine Open();
-
-    /// <summary>Opens a checkpoint of an engine.</summary>
-    public abstract IStorageEngine OpenAt(string folder);
 
     /// <summary>Makes all further writes of the open engine fail because the disk is full.</summary>
     public abstract void FillDisk();
 
     /// <summary>Makes the next sync of the open engine fail.</summary>
     public abstract void BreakSync();
-
-    /// <summary>Returns the path of a new folder, which is deleted with the harness.</summary>
-    public string NewFolder() => Path.Combine(Scratch.Root, Guid.NewGuid().ToString("N"));
 
     /// <summary>The folder that is deleted with the harness.</summary>
     public Scratch Scratch { get; } = new();
@@ -48,13 +39,9 @@ public sealed class Scratch : IDisposable
 
 public sealed class MemoryHarness : EngineHarness
 {
-    public override bool KeepsFiles => false;
-
     public MemoryDisk Disk { get; } = new();
 
     public override IStorageEngine Open() => Disk.Open(TimeProvider.System);
-
-    public override IStorageEngine OpenAt(string folder) => throw new NotSupportedException();
 
     public override void FillDisk() => Disk.CapacityBytes = Disk.UsedBytes;
 
@@ -63,15 +50,11 @@ public sealed class MemoryHarness : EngineHarness
 
 public class RocksDbHarness : EngineHarness
 {
-    public override bool KeepsFiles => true;
-
     protected virtual RocksDbOptions Options => new();
 
     public string Folder => Path.Combine(Scratch.Root, "db");
 
     public override IStorageEngine Open() => RocksDbEngine.Open(Folder, Options);
-
-    public override IStorageEngine OpenAt(string folder) => RocksDbEngine.Open(folder, Options);
 
     public override void FillDisk() => OpenFiles.ReplaceNewestLog(Folder, OpenFiles.Replacement.FullDevice);
 

@@ -101,7 +101,6 @@ public sealed class RocksDbEngineTests : IDisposable
             Assert.True(engine.OpenHandles > idle);
         }
 
-        engine.Checkpoint(Path.Combine(_scratch.Root, "copy"));
         Assert.Equal(idle, engine.OpenHandles);
 
         var left = (engine.OpenCursor("", "z"), engine.OpenSnapshot(Lowest, Highest).OpenCursor("", "z"));

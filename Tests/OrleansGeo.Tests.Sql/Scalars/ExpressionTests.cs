@@ -40,12 +40,12 @@ public sealed class ExpressionTests
     }
 
     [Fact]
-    public void A_column_without_a_slot_is_read_from_the_context()
+    public void Columns_are_read_from_their_slots_and_parameters_from_the_context()
     {
         var context = new EvaluationContext { Parameters = [SqlValue.Int64(100)] };
-        context.SetOuter(20, SqlValue.Int64(10));
         var sum = Call("+", Call("+", s_small, new ColumnRef(20, SqlType.Integer)), new Parameter(0, SqlType.BigInt));
-        Assert.Equal(111, ExpressionCompiler.Compile(sum, column => column == 7 ? 1 : -1)([default, SqlValue.Int64(1)], context).AsInt64);
+        SqlValue[] row = [SqlValue.Int64(10), SqlValue.Int64(1)];
+        Assert.Equal(111, ExpressionCompiler.Compile(sum, column => column == 7 ? 1 : 0)(row, context).AsInt64);
     }
 
     [Fact]

@@ -149,8 +149,6 @@ public sealed class MiddleKeyTests : IDisposable
 
         public bool PrepareFor(SortedRun run) => inner.PrepareFor(run);
 
-        public void Checkpoint(string folder) => inner.Checkpoint(folder);
-
         public long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.EstimateBytes(start, end);
 
         public StorageSpace? MeasureSpace() => inner.MeasureSpace();

@@ -33,14 +33,21 @@ public sealed class RowEstimatorTests : IDisposable
     [InlineData(true)]
     public async Task Estimates_of_RocksDB_are_close_in_memory_and_in_compressed_files(bool isFlushed)
     {
-        using var storage = RocksDbEngine.Open(Path.Combine(_folder.FullName, "data"));
+        var folder = Path.Combine(_folder.FullName, "data");
+        using var storage = RocksDbEngine.Open(folder);
         Fill(storage, 60_000, 1, 0);
-        if (isFlushed)
+        if (!isFlushed)
         {
-            storage.Checkpoint(Path.Combine(_folder.FullName, "copy"));
+            Assert.InRange(await EstimateAsync(storage), 45_000, 75_000);
+            return;
         }
 
-        Assert.InRange(await EstimateAsync(storage), 45_000, 75_000);
+        // An engine that opens stores the writes of its log in files.
+        await storage.SyncAsync();
+        storage.Dispose();
+        using var reopened = RocksDbEngine.Open(folder);
+        Assert.NotEmpty(Directory.GetFiles(folder, "*.sst", SearchOption.AllDirectories));
+        Assert.InRange(await EstimateAsync(reopened), 45_000, 75_000);
     }
 
     private static Task<long> EstimateAsync(IStorageEngine storage) =>

@@ -93,20 +93,6 @@ internal sealed class RowConstraints
     public bool IsChecked(int position) => Array.Exists(_checks, check => check.Positions.Contains(position))
         || Generated?.DependentsOf(position).Any() == true || Calling?.Tests(position) == true;
 
-    /// <summary>Tests a whole row, given by position, for NOT NULL and the checks. Its region may still be null.</summary>
-    public GeoError? Check(ReadOnlySpan<Datum> row)
-    {
-        for (var position = 0; position < row.Length; position++)
-        {
-            if (row[position].IsNull && !_layout.AcceptsNull(position) && position != _layout.Regions?.Position)
-            {
-                return RowMapper.NullError(_layout.Table, _layout.Column(position).Name);
-            }
-        }
-
-        return Test(row, static _ => true)?.ToError(_layout.Table);
-    }
-
     /// <summary>Tells if a check may have another result with the settings of a session than with the defaults.</summary>
     public bool DependOn(TimeSettings times)
     {
