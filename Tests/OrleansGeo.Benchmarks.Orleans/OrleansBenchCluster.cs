@@ -9,7 +9,6 @@ using OrleansGeo.Grains;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
-using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
 using OrleansGeo.Testing;
 
@@ -26,22 +25,13 @@ internal sealed class OrleansBenchCluster : BenchCluster
     private OrleansBenchCluster(BenchOptions options, bool noStreams)
         : base(options) => _noStreams = noStreams;
 
+    protected override IEnumerable<RocksDbEngine> Engines => _engines;
+
     public static async Task<OrleansBenchCluster> StartAsync(BenchOptions options, bool noStreams)
     {
         var cluster = new OrleansBenchCluster(options, noStreams);
         await cluster.StartAsync();
         return cluster;
-    }
-
-    public override LatencyHistogram Syncs()
-    {
-        var all = new LatencyHistogram();
-        foreach (var engine in _engines)
-        {
-            all.Add(engine.SyncLatencies);
-        }
-
-        return all;
     }
 
     protected override async Task StartNodesAsync()

@@ -1,7 +1,7 @@
 using OrleansGeo.BackupLocations;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
-using OrleansGeo.Storage;
+using OrleansGeo.Storage.RocksDb;
 
 namespace OrleansGeo.Benchmarks;
 
@@ -23,6 +23,7 @@ internal abstract class BenchCluster : IAsyncDisposable
     private readonly int? _keepVersionsSeconds;
     private readonly TableLocality _locality;
     private readonly BenchFolder _folder;
+    private readonly Dictionary<RocksDbEngine, LatencyHistogram> _syncs = [];
     private string? _failure;
 
     protected BenchCluster(BenchOptions options)
@@ -49,12 +50,29 @@ internal abstract class BenchCluster : IAsyncDisposable
 
     protected string Folder => _folder.Path;
 
+    protected abstract IEnumerable<RocksDbEngine> Engines { get; }
+
     /// <summary>Returns the table of all benchmarks: a key, a value, and a number that transfers change.</summary>
     public static TableSpec SpecOf(TableLocality locality) => new(
         Table.Table, [new("k", DatumType.Int64), new("v", DatumType.Bytes), new("n", DatumType.Int64)], ["k"], locality);
 
-    /// <summary>The disk syncs of all nodes so far.</summary>
-    public abstract LatencyHistogram Syncs();
+    /// <summary>The disk syncs of all nodes since the first call.</summary>
+    public LatencyHistogram Syncs()
+    {
+        var all = new LatencyHistogram();
+        foreach (var engine in Engines)
+        {
+            if (!_syncs.TryGetValue(engine, out var own))
+            {
+                _syncs[engine] = own = new();
+                engine.SyncEnded = own.Record;
+            }
+
+            all.Add(own);
+        }
+
+        return all;
+    }
 
     /// <summary>Returns the ranges of the table.</summary>
     public async Task<ImmutableArray<RangeInfo>> RangesAsync() =>

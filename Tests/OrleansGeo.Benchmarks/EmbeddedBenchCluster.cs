@@ -1,7 +1,6 @@
 using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
-using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
 
 namespace OrleansGeo.Benchmarks;
@@ -40,6 +39,8 @@ internal sealed class EmbeddedBenchCluster : BenchCluster, INodeEvents
     /// <summary>The first node, for its counters, and the folder of its storage.</summary>
     public (Node Node, string Folder) First => (_cluster[Victim].Node!, ((RocksDbEngine)_cluster[Victim].Storage!).Folder);
 
+    protected override IEnumerable<RocksDbEngine> Engines => _cluster.Nodes.Values.Select(static node => (RocksDbEngine)node.Storage!);
+
     public static async Task<EmbeddedBenchCluster> StartAsync(BenchOptions options)
     {
         var cluster = new EmbeddedBenchCluster(options);
@@ -50,17 +51,6 @@ internal sealed class EmbeddedBenchCluster : BenchCluster, INodeEvents
     /// <summary>Runs work on the thread of the first node.</summary>
     public Task<T> OnFirstAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.None, _cluster[Victim].Scheduler!);
-
-    public override LatencyHistogram Syncs()
-    {
-        var all = new LatencyHistogram();
-        foreach (var node in _cluster.Nodes.Values)
-        {
-            all.Add(((RocksDbEngine)node.Storage!).SyncLatencies);
-        }
-
-        return all;
-    }
 
     /// <summary>
     /// Splits the table into equal ranges of the keys from 0. Each node leads a third of them. The split requests go directly to the leader

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime;
 using System.Runtime.InteropServices;
-using OrleansGeo.Storage;
 
 namespace OrleansGeo.Benchmarks;
 

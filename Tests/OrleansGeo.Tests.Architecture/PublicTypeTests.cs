@@ -8,7 +8,7 @@ public sealed partial class PublicTypeTests
     [
         // For hosts that open the storage themselves, with GeoNodeOptions.
         "ClusterSeed", "ClusterVersion", "DetachedCursor", "IBackupLocation", "ISortedRunWriter", "IStorageEngine", "IStorageSnapshot",
-        "Lane", "LatencyHistogram", "LogKeySpace", "MemoryDisk", "MemoryEngine", "NodeOptions", "NodeRecord", "NodeStorage", "PeerLimits",
+        "Lane", "LogKeySpace", "MemoryDisk", "MemoryEngine", "NodeOptions", "NodeRecord", "NodeStorage", "PeerLimits",
         "RocksDbEngine", "RocksDbOptions", "ShortLivedKeySpace", "SortedRun", "StoragePart", "StorageSpace", "WriteBatch", "WriteKind",
 
         // In public members of the demo and of tests.

@@ -4,7 +4,7 @@ namespace OrleansGeo.Expressions;
 internal delegate SqlValue Evaluator(SqlValue[] row, EvaluationContext context);
 
 /// <summary>Turns an expression into delegates, with the slots of columns and the behaviors of types looked up once.</summary>
-/// <param name="slotOf">Returns the index of a column in the row, or -1 if the context has it as an outer value.</param>
+/// <param name="slotOf">Returns the index of a column in the row, or -1 if the row does not have it.</param>
 internal sealed class ExpressionCompiler(Func<int, int> slotOf)
 {
     public const int DepthMax = 1000;

@@ -327,15 +327,6 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     /// <summary>Returns the ranges that have a replica on this node.</summary>
     public IReadOnlyCollection<RangeId> ReplicasHere() => Replicas.Keys;
 
-    /// <summary>Describes each replica in one line, for debugging.</summary>
-    public IEnumerable<string> DescribeReplicas() => Replicas.Values.Select(replica =>
-        $"{Id} {replica.Id} {replica.Core.Role} in {replica.Core.Term}, leader {replica.Core.Leader}, applied {replica.Applied} of "
-        + $"{replica.Core.CommitIndex}/{replica.Core.LastIndex}, promise {replica.Core.HardState}, "
-        + $"generation {replica.Descriptor?.Generation}, {Describe(replica.Core.Configuration)}"
-        + (replica.Core.IsLogOnly ? " log only" : string.Empty) + (replica.Descriptor?.Merge is { } merge ? $" {merge}" : string.Empty)
-        + $"{(replica.Stopped ? " stopped" : string.Empty)}{(replica.Core.IsTransferring ? " transferring" : string.Empty)}"
-        + (replica.Core.IsLeader ? $", {replica.Requests.DescribeLeadership()}" : string.Empty));
-
     /// <summary>Stops the node at once: it sends, writes and answers nothing more, as if the process had died.</summary>
     public void Dispose()
     {
@@ -451,10 +442,6 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
             Dispose();
         }
     }
-
-    private static string Describe(Configuration? members) => members is null
-        ? "empty"
-        : $"[{string.Join(',', members.Voters)}|{string.Join(',', members.OutgoingVoters)}|{string.Join(',', members.NonVoters)}]";
 
     private void OpenReplicas()
     {

@@ -155,12 +155,6 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         replica.Sequencer.Latches.RunGranted();
     }
 
-    /// <summary>Describes the leadership of this replica, for people who search for a fault.</summary>
-    public string DescribeLeadership() =>
-        $"{(replica.MayServe() ? "serves" : "does not serve")}, lease until {replica.Core.LeaseUntil(node.Clock.Mono()).Micros} of "
-        + $"{node.Clock.Mono().Micros} us, bound {replica.Lease.Bound}, clock {node.Clock.Peek()}, {replica.Sequencer}, "
-        + $"{replica.Data.Intents.Count} intents, {replica.Data.Records.Count} transaction records";
-
     // See RangeOperation.Routed.
     RangeOutcome? IRequestRunner.RefuseOldRoute(LatchedRequest request) =>
         request.Caller.Generation < replica.Descriptor!.MergeGeneration

@@ -62,8 +62,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
     public Exception? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>The durations of syncs.</summary>
-    public LatencyHistogram SyncLatencies => _syncs.Latencies;
+    /// <summary>Gets the duration of each sync, on the thread that waits for the disk. It must return quickly.</summary>
+    public Action<TimeSpan>? SyncEnded { get => _syncs.Ended; set => _syncs.Ended = value; }
 
     /// <summary>The number of write-ahead log segments that must not be overwritten yet.</summary>
     public int LogSegments => _log.UsedCount;

@@ -25,7 +25,7 @@ internal sealed class SyncThread : IDisposable
         _thread.Start();
     }
 
-    internal LatencyHistogram Latencies { get; } = new();
+    internal Action<TimeSpan>? Ended { get; set; }
 
     /// <summary>Completes after a sync that begins after this call.</summary>
     internal Task SyncAsync()
@@ -93,7 +93,7 @@ internal sealed class SyncThread : IDisposable
         {
             var started = Stopwatch.GetTimestamp();
             _sync();
-            Latencies.Record((long)Stopwatch.GetElapsedTime(started).TotalMicroseconds);
+            Ended?.Invoke(Stopwatch.GetElapsedTime(started));
             asked.SetResult();
         }
         catch (Exception failure)

@@ -138,7 +138,8 @@ public sealed class RocksDbEngineTests : IDisposable
     public async Task Syncs_are_measured_and_shared()
     {
         using var engine = RocksDbEngine.Open(Folder);
-        var waits = new List<Task>();
+        var (waits, syncs) = (new List<Task>(), 0);
+        engine.SyncEnded = _ => syncs++;
         for (var i = 0; i < 1000; i++)
         {
             engine.PutAll("a");
@@ -146,9 +147,7 @@ public sealed class RocksDbEngineTests : IDisposable
         }
 
         await Task.WhenAll(waits);
-        Assert.InRange(engine.SyncLatencies.Count, 1, 1000);
-        Assert.True(engine.SyncLatencies.P50Micros <= engine.SyncLatencies.P99Micros);
-        Assert.True(engine.SyncLatencies.P99Micros <= engine.SyncLatencies.MaxMicros);
+        Assert.InRange(syncs, 1, 1000);
         Assert.True(waits.Distinct().Count() < 1000, "no sync was shared");
     }
 

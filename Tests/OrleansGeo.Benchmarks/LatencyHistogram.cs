@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace OrleansGeo.Storage;
+namespace OrleansGeo.Benchmarks;
 
 /// <summary>
 /// Counts durations in microseconds, in buckets whose width is at most an eighth of their value. Only one thread may record. Any thread may
@@ -42,9 +42,6 @@ public sealed class LatencyHistogram
         return rest;
     }
 
-    /// <summary>Returns a copy of the current state, for <see cref="Since"/>.</summary>
-    public LatencyHistogram Copy() => Since(new());
-
     /// <summary>Adds the durations of another histogram.</summary>
     public void Add(LatencyHistogram other)
     {
@@ -58,9 +55,9 @@ public sealed class LatencyHistogram
     }
 
     /// <summary>Records one duration.</summary>
-    public void Record(long micros)
+    public void Record(TimeSpan duration)
     {
-        micros = Math.Max(0, micros);
+        var micros = Math.Max(0, (long)duration.TotalMicroseconds);
         Volatile.Write(ref _buckets[BucketOf(micros)], _buckets[BucketOf(micros)] + 1);
         Volatile.Write(ref _maxMicros, Math.Max(_maxMicros, micros));
         Volatile.Write(ref _count, _count + 1);
