@@ -4,12 +4,20 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Plans;
 
+/// <summary>A node without inputs, which has its own columns.</summary>
+internal abstract record SourceNode(ImmutableArray<PlanColumn> Output) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
+}
+
 /// <summary>Reads a table.</summary>
 /// <param name="Alias">The table's name in the statement.</param>
 /// <param name="Output">The binder gives one column for each column of the table, in the table's order.</param>
-internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<PlanColumn> Output) : PlanNode
+internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<PlanColumn> Output) : SourceNode(Output)
 {
-    /// <summary>The position in the table of each column of <see cref="Output"/>.</summary>
+    /// <summary>The position in the table of each column of <see cref="SourceNode.Output"/>.</summary>
     public ImmutableArray<int> Positions { get; init; } = [.. Enumerable.Range(0, Output.Length)];
 
     /// <summary>The part of the table that is read. The scan may return more rows, so a filter above it repeats the conditions.</summary>
@@ -33,8 +41,6 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     public bool IsByUniqueValue => Access is { Index: { IsUnique: true } index, Prefix: var prefix }
         && prefix.Length == index.Columns.Length && prefix.All(static one => !one.MatchesNull);
 
-    public override ImmutableArray<PlanColumn> Columns => Output;
-
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         this with { Access = Access.Map(expression) };
 
@@ -45,7 +51,7 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     /// <summary>Returns the plan that gives the rows of two plans in turn. Both have the columns of this scan.</summary>
     public PlanNode Unite(PlanNode first, PlanNode second) => new SetOperationNode(SetOperator.Union, All: true, Output, first, second);
 
-    /// <summary>Returns the index in <see cref="Output"/> of the column with an id, or -1.</summary>
+    /// <summary>Returns the index in <see cref="SourceNode.Output"/> of the column with an id, or -1.</summary>
     public int SlotOf(int column)
     {
         var slot = Output.Length - 1;
@@ -59,15 +65,13 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
 }
 
 /// <summary>Computes the rows of a system table.</summary>
-internal sealed record SystemScanNode(SystemTable Table, ImmutableArray<PlanColumn> Output) : PlanNode
+internal sealed record SystemScanNode(SystemTable Table, ImmutableArray<PlanColumn> Output) : SourceNode(Output)
 {
-    /// <summary>The position in the table of each column of <see cref="Output"/>.</summary>
+    /// <summary>The position in the table of each column of <see cref="SourceNode.Output"/>.</summary>
     public ImmutableArray<int> Positions { get; init; } = [.. Enumerable.Range(0, Output.Length)];
 
     /// <summary>The rows that are needed; null for all. The scan may return more, so a filter above it repeats the condition.</summary>
     public SystemLookup? Lookup { get; init; }
-
-    public override ImmutableArray<PlanColumn> Columns => Output;
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         Lookup is null ? this : this with { Lookup = Lookup with { Value = expression(Lookup.Value) } };
@@ -77,11 +81,9 @@ internal sealed record SystemScanNode(SystemTable Table, ImmutableArray<PlanColu
 internal sealed record SystemLookup(int Position, Expression Value);
 
 /// <summary>Rows of expressions, which have the types of the columns. A query without FROM has one row without columns.</summary>
-internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableArray<ImmutableArray<Expression>> Rows) : PlanNode
+internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableArray<ImmutableArray<Expression>> Rows) : SourceNode(Output)
 {
     public static ValuesNode OneRow => new([], [[]]);
-
-    public override ImmutableArray<PlanColumn> Columns => Output;
 
     /// <summary>Leaves out the rows of constants. No rule changes them, and an INSERT can have very many.</summary>
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
@@ -89,12 +91,7 @@ internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableAr
 }
 
 /// <summary>Decodes <see cref="EvaluationContext.CopyInput"/>.</summary>
-internal sealed record CopyNode(ImmutableArray<PlanColumn> Output, CopyLayout Layout) : PlanNode
-{
-    public override ImmutableArray<PlanColumn> Columns => Output;
-
-    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
-}
+internal sealed record CopyNode(ImmutableArray<PlanColumn> Output, CopyLayout Layout) : SourceNode(Output);
 
 /// <summary>Runs table functions side by side until the longest ends. A function that has ended gives nulls.</summary>
 /// <param name="Ordinality">A last column of type bigint that counts the rows from 1, or null.</param>
@@ -129,12 +126,7 @@ internal sealed record WithNode(int Id, string Name, PlanNode Definition, PlanNo
 
 /// <summary>Reads the rows of the enclosing <see cref="WithNode"/> with this id.</summary>
 /// <param name="Output">New columns, one for each column of the definition, in its order.</param>
-internal sealed record CteScanNode(int Id, string Name, ImmutableArray<PlanColumn> Output) : PlanNode
-{
-    public override ImmutableArray<PlanColumn> Columns => Output;
-
-    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
-}
+internal sealed record CteScanNode(int Id, string Name, ImmutableArray<PlanColumn> Output) : SourceNode(Output);
 
 /// <summary>
 /// The definition of a recursive common table expression. It returns the rows of <paramref name="Anchor"/>, and then runs
@@ -151,9 +143,4 @@ internal sealed record RecursiveUnionNode(int Id, ImmutableArray<PlanColumn> Out
 }
 
 /// <summary>Reads the newest rows of the enclosing <see cref="RecursiveUnionNode"/> with this id, as new columns.</summary>
-internal sealed record WorkTableNode(int Id, string Name, ImmutableArray<PlanColumn> Output) : PlanNode
-{
-    public override ImmutableArray<PlanColumn> Columns => Output;
-
-    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
-}
+internal sealed record WorkTableNode(int Id, string Name, ImmutableArray<PlanColumn> Output) : SourceNode(Output);

@@ -158,11 +158,6 @@ internal static class RoutineParser
         return statement with { Options = options };
     }
 
-    private static CommentRoutineStatement ParseComment(TokenCursor tokens)
-    {
-        var routine = ParseReference(tokens, tokens.Take().Text);
-        tokens.Expect("is");
-        var text = tokens.Accept("null") ? "" : tokens.Take(TokenKind.String).Text;
-        return new(routine, text == "" ? null : text);
-    }
+    private static CommentRoutineStatement ParseComment(TokenCursor tokens) =>
+        new(ParseReference(tokens, tokens.Take().Text), CommentParser.ParseText(tokens));
 }
