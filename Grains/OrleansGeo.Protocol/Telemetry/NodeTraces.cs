@@ -117,6 +117,8 @@ internal static class NodeTraces
         RangeOperation.Freeze => "freeze",
         RangeOperation.FindSurvivors => "find-survivors",
         RangeOperation.ReadLeftBehind => "read-left-behind",
+        RangeOperation.ReportProgress => "report-progress",
+        RangeOperation.AskProgress => "ask-progress",
         _ => "measured-rtts",
     };
 
@@ -124,12 +126,6 @@ internal static class NodeTraces
     internal static (string Name, bool IsError) Of(RangeOutcome? outcome) => outcome switch
     {
         null => ("no_answer", true),
-        RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
-            or RangeOutcome.RowsEstimated or RangeOutcome.Executed
-            or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
-            or RangeOutcome.CurrentRecord or RangeOutcome.Frozen or RangeOutcome.LockOwnersFound or RangeOutcome.SequenceValues
-            or RangeOutcome.LockPassed or RangeOutcome.PipelineCommitted
-            or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),
         RangeOutcome.AdvisoryAnswer answer => answer.Error is null ? ("ok", false) : ("refused", true),
         RangeOutcome.Claimed => ("claimed", false),
         RangeOutcome.RowsLocked => ("rows_locked", false),
@@ -143,6 +139,8 @@ internal static class NodeTraces
         RangeOutcome.Outdated => ("outdated", false),
         RangeOutcome.Overloaded => ("overloaded", true),
         RangeOutcome.Expired => ("expired", true),
-        _ => ("unsuitable", false),
+        RangeOutcome.TooHeavy => ("too_heavy", false),
+        RangeOutcome.Unsuitable => ("unsuitable", false),
+        _ => ("ok", false),
     };
 }
