@@ -33,7 +33,7 @@ internal class ArrayBehavior(SqlType arrayType, TypeBehavior element) : TypeBeha
             }
         }
 
-        return a.Length.CompareTo(b.Length);
+        return (a.Length, left.LowerBound).CompareTo((b.Length, right.LowerBound));
     }
 
     public override int Hash(SqlValue value) =>
@@ -53,7 +53,8 @@ internal class ArrayBehavior(SqlType arrayType, TypeBehavior element) : TypeBeha
     }
 
     public override string Format(SqlValue value, EvaluationContext context) =>
-        ArrayText.Format(value.AsArray.Select(item => item.IsNull ? null : element.Format(item, context)));
+        (value.LowerBound == 0 ? $"[0:{value.AsArray.Length - 1}]=" : "")
+        + ArrayText.Format(value.AsArray.Select(item => item.IsNull ? null : element.Format(item, context)));
 
     public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
         BinaryArray.Read(ref reader, arrayType, context);
@@ -77,10 +78,12 @@ internal class ArrayBehavior(SqlType arrayType, TypeBehavior element) : TypeBeha
         return SqlValue.Array(Array.ConvertAll(StoredJson.ElementsOf(value.AsJson(), stored.Storage), item => stored.ToSql(item, context)));
     }
 
-    public override Datum? ToStored(SqlValue value, StoredType column) => StoredJson.OfArray(value.AsArray, column.Element);
+    public override Datum? ToStored(SqlValue value, StoredType column) =>
+        value.LowerBound == 0 ? null : StoredJson.OfArray(value.AsArray, column.Element);
 
-    public override SqlException CannotStore(SqlValue value, StoredType column) =>
-        column.Element.RefusalOf(value.AsArray.First(item => column.Element.TryStore(item) is null));
+    public override SqlException CannotStore(SqlValue value, StoredType column) => value.LowerBound == 0
+        ? new(SqlStates.FeatureNotSupported, "a column cannot store an array that begins at 0; use a slice, such as TG_ARGV[0:]")
+        : column.Element.RefusalOf(value.AsArray.First(item => column.Element.TryStore(item) is null));
 
     public override bool HasLimits(SqlType type) => true;
 

@@ -3,7 +3,7 @@ using System.Text;
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// The operators, functions and the aggregate of arrays. An array has one dimension and begins at 1; an empty one has none.
+/// The operators, functions and the aggregate of arrays. An array has one dimension; an empty one has none.
 /// </summary>
 internal static class ArrayFunctions
 {
@@ -35,9 +35,9 @@ internal static class ArrayFunctions
         var (array, integer) = (SqlType.AnyArray, SqlType.Integer);
         catalog.Add("cardinality", array, integer, a => SqlValue.Int64(a.AsArray.Length));
         catalog.Add("array_ndims", array, integer, a => Bound(a, 1, 1));
-        catalog.Add("array_lower", [array, integer], integer, call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound));
+        catalog.Add("array_lower", [array, integer], integer, call => Bound(call[0], call[1].AsInt64, call.LowerBoundOf(0)));
         catalog.Add("array_upper", [array, integer], integer,
-            call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound + call[0].AsArray.Length - 1));
+            call => Bound(call[0], call[1].AsInt64, call.LowerBoundOf(0) + call[0].AsArray.Length - 1));
         catalog.Add("array_dims", [array], SqlType.Text, Dimensions);
         catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
         catalog.AddTable("generate_subscripts", [array, integer], integer, Subscripts);
@@ -45,7 +45,7 @@ internal static class ArrayFunctions
             call => call[2].IsTrue ? Subscripts(call).Reverse() : Subscripts(call));
 
         static IEnumerable<SqlValue> Subscripts(Invocation call) => Enumerable
-            .Range(call.TypeOf(0).LowerBound, call[1].AsInt64 == 1 ? call[0].AsArray.Length : 0).Select(static at => SqlValue.Int64(at));
+            .Range(call.LowerBoundOf(0), call[1].AsInt64 == 1 ? call[0].AsArray.Length : 0).Select(static at => SqlValue.Int64(at));
 
         static SqlValue Bound(SqlValue a, long dimension, int bound) =>
             dimension == 1 && a.AsArray.Length > 0 ? SqlValue.Int64(bound) : default;
@@ -54,16 +54,16 @@ internal static class ArrayFunctions
     private static void AddEdits(FunctionCatalog catalog)
     {
         var (array, element) = (SqlType.AnyCompatibleArray, SqlType.AnyCompatible);
-        AddWithOperator("array_append", [array, element], call => Concatenate(ElementsOf(call[0]), [call[1]]));
-        AddWithOperator("array_prepend", [element, array], call => Concatenate([call[0]], ElementsOf(call[1])));
-        AddWithOperator("array_cat", [array, array],
-            call => call[0].IsNull && call[1].IsNull ? default : Concatenate(ElementsOf(call[0]), ElementsOf(call[1])));
+        AddWithOperator("array_append", [array, element], call => Concatenate(ElementsOf(call[0]), [call[1]], call[0]));
+        AddWithOperator("array_prepend", [element, array], call => Concatenate([call[0]], ElementsOf(call[1]), call[1]));
+        AddWithOperator("array_cat", [array, array], call => call[0].IsNull && call[1].IsNull ? default
+            : Concatenate(ElementsOf(call[0]), ElementsOf(call[1]), ElementsOf(call[0]) is [] ? call[1] : call[0]));
         AddSearch(catalog, "array_remove", [array, element], array,
-            (call, matches) => SqlValue.Array(Array.FindAll(call[0].AsArray, item => !matches(item))));
+            (call, matches) => SqlValue.Array(Array.FindAll(call[0].AsArray, item => !matches(item)), call[0].LowerBound));
         AddSearch(catalog, "array_replace", [array, element, element], array, (call, matches) =>
         {
             ValueLimits.CheckLength(call[0].AsArray.Count(matches) * call[2].Bytes / 4);
-            return SqlValue.Array(Array.ConvertAll(call[0].AsArray, item => matches(item) ? call[2] : item));
+            return SqlValue.Array(Array.ConvertAll(call[0].AsArray, item => matches(item) ? call[2] : item), call[0].LowerBound);
         });
 
         void AddWithOperator(string name, ImmutableArray<SqlType> parameters, FunctionBody body)
@@ -107,7 +107,7 @@ internal static class ArrayFunctions
         }, AcceptsNulls);
 
     private static IEnumerable<SqlValue> Positions(Invocation call, Func<SqlValue, bool> matches) => call[0].AsArray.Index()
-        .Where(entry => matches(entry.Item)).Select(entry => SqlValue.Int64(entry.Index + call.TypeOf(0).LowerBound));
+        .Where(entry => matches(entry.Item)).Select(entry => SqlValue.Int64(entry.Index + call.LowerBoundOf(0)));
 
     // A null is a member of no array.
     private static Func<SqlValue, bool> MembershipIn(Invocation call, int index)
@@ -120,10 +120,10 @@ internal static class ArrayFunctions
 
     private static SqlValue[] ElementsOf(SqlValue array) => array.IsNull ? [] : array.AsArray;
 
-    private static SqlValue Concatenate(SqlValue[] left, SqlValue[] right)
+    private static SqlValue Concatenate(SqlValue[] left, SqlValue[] right, SqlValue bounded)
     {
         ValueLimits.CheckArrayLength(left.Length + right.Length);
-        return SqlValue.Array([.. left, .. right]);
+        return SqlValue.Array([.. left, .. right], bounded.LowerBound);
     }
 
     private static SqlValue Join(Invocation call)
@@ -167,7 +167,7 @@ internal static class ArrayFunctions
 
     private static SqlValue Dimensions(Invocation call)
     {
-        var (first, length) = (call.TypeOf(0).LowerBound, call[0].AsArray.Length);
+        var (first, length) = (call.LowerBoundOf(0), call[0].AsArray.Length);
         return length == 0 ? default : SqlValue.Text($"[{first}:{first + length - 1}]");
     }
 

@@ -6,7 +6,7 @@ internal static class ArraySlice
     public static readonly ScalarFunction Function = new(
         "slice", [SqlType.AnyArray, SqlType.Integer, SqlType.Integer], SqlType.AnyArray, FunctionTraits.None, _ => call =>
         {
-            var (elements, first) = (call[0].AsArray, call.TypeOf(0).LowerBound);
+            var (elements, first) = (call[0].AsArray, call.LowerBoundOf(0));
             var start = (int)Math.Clamp(call[1].AsInt64 - first, 0, elements.Length);
             return SqlValue.Array(elements[start..(int)Math.Clamp(call[2].AsInt64 - first + 1, start, elements.Length)]);
         });

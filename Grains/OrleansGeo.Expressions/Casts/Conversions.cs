@@ -60,6 +60,6 @@ internal static class Conversions
             element = converted;
         }
 
-        return SqlValue.Array(elements);
+        return SqlValue.Array(elements, array.LowerBound);
     }
 }

@@ -69,11 +69,12 @@ internal sealed record Fragment(ImmutableArray<SqlType> Inputs)
         return fragment;
     }
 
-    /// <summary>Returns null if the fragment is too large. Each node must pass <see cref="ExpressionCodec.CanWrite"/>.</summary>
+    /// <summary>Returns null if the fragment cannot be sent. Each node must pass <see cref="ExpressionCodec.CanWrite"/>.</summary>
     public byte[]? Encode()
     {
-        // The estimate spares the copy of a huge constant.
-        if (Expressions().Exists(static root => root.Contains(static node => node is Constant { Value.Bytes: > 16 * BytesMax })))
+        // The estimate spares the copy of a huge constant. The format has no bounds of arrays.
+        if (Expressions().Exists(static root => root.Contains(static node =>
+            node is Constant { Value: { Bytes: > 16 * BytesMax } or { Reference: SqlValue[], LowerBound: 0 } })))
         {
             return null;
         }

@@ -39,6 +39,9 @@ internal readonly struct Invocation(SqlValue[] values, ImmutableArray<Expression
 
     /// <summary>Returns the type of an argument after its implicit cast. It is never polymorphic.</summary>
     public SqlType TypeOf(int index) => arguments[index].Type;
+
+    /// <summary>Returns the first subscript of an array or vector.</summary>
+    public int LowerBoundOf(int index) => Math.Min(TypeOf(index).LowerBound, values[index].LowerBound);
 }
 
 internal delegate SqlValue FunctionBody(Invocation call);

@@ -13,7 +13,7 @@ internal static class SpecialForms
 
     public static readonly ScalarFunction Subscript = new(
         "subscript", [SqlType.AnyArray, SqlType.Integer], SqlType.AnyElement, FunctionTraits.None,
-        _ => call => call[1].AsInt64 - call.TypeOf(0).LowerBound is >= 0 and var index && index < call[0].AsArray.Length
+        _ => call => call[1].AsInt64 - call.LowerBoundOf(0) is >= 0 and var index && index < call[0].AsArray.Length
             ? call[0].AsArray[index] : default);
 
     /// <summary>One function for each operator, so that equal expressions have the same.</summary>

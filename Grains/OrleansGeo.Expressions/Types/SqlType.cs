@@ -278,7 +278,7 @@ internal sealed record SqlType(TypeKind Kind)
     public SqlValue Fit(SqlValue value, bool truncates) => !HasModifiers ? value
         : Domain is { } domain ? FitDomain(domain, value, truncates)
         : Element is null ? Behavior.Fit(value, this, truncates)
-        : Element.FitAll(value.AsArray, truncates);
+        : Element.FitAll(value, truncates);
 
     public override string ToString() => TypeNames.Display(this);
 
@@ -289,6 +289,6 @@ internal sealed record SqlType(TypeKind Kind)
         return value;
     }
 
-    private SqlValue FitAll(SqlValue[] items, bool truncates) =>
-        SqlValue.Array(Array.ConvertAll(items, item => item.IsNull ? item : Fit(item, truncates)));
+    private SqlValue FitAll(SqlValue array, bool truncates) =>
+        SqlValue.Array(Array.ConvertAll(array.AsArray, item => item.IsNull ? item : Fit(item, truncates)), array.LowerBound);
 }

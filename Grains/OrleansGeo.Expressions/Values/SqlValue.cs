@@ -53,6 +53,9 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
 
     public SqlValue[] AsArray => (SqlValue[])Reference!;
 
+    /// <summary>The first subscript of an array. It is 0 only for TG_ARGV, and for arrays that are made from it.</summary>
+    public int LowerBound => AsInt64 < 0 ? 0 : 1;
+
     public Numeric AsNumeric => Expressions.Numeric.Of(this);
 
     /// <summary>An estimate of the memory that the value holds, with this struct.</summary>
@@ -80,6 +83,10 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
     /// <summary>The value keeps the size of the elements, so that <see cref="Bytes"/> does not read them again.</summary>
     public static SqlValue Array(SqlValue[] elements) => new(elements, elements.Sum(element => element.Bytes));
 
+    /// <summary>Creates an array that begins at 0 or 1. The sign of its size tells which. An empty array has no bounds.</summary>
+    public static SqlValue Array(SqlValue[] elements, int lowerBound) =>
+        new(elements, (lowerBound == 0 ? -1 : 1) * elements.Sum(element => element.Bytes));
+
     public static SqlValue Numeric(Numeric value) => value.ToValue();
 
     /// <summary>Creates a value of another type from an immutable object with structural equality, and 64 further bits.</summary>
@@ -102,7 +109,7 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
         string text => ObjectBytes + (2L * text.Length),
         ISizedValue sized => sized.Bytes,
         byte[] bytes => ObjectBytes + bytes.Length,
-        SqlValue[] => ObjectBytes + AsInt64,
+        SqlValue[] => ObjectBytes + Math.Abs(AsInt64),
         _ => ObjectBytes + 8,
     };
 }

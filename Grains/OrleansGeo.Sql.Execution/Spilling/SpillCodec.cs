@@ -120,6 +120,7 @@ internal sealed class SpillCodec
                 break;
             case Form.Array:
                 Write(writer, value.AsArray);
+                writer.WriteInt32(value.LowerBound);
                 break;
             case Form.Record:
                 _shapes.TryAdd(RecordValue.Of(value).Shape, true, out var index);
@@ -139,7 +140,7 @@ internal sealed class SpillCodec
         Form.Ascii => SqlValue.Text(Encoding.Latin1.GetString(reader.ReadBytes())),
         Form.Text => SqlValue.Object(reader.ReadUtf16(), reader.ReadInt64()),
         Form.SentJson when reader.ReadUtf16() is var text => JsonParser.ParseStored(text).WithSentText(text).ToValue(),
-        Form.Array => SqlValue.Array(Read(ref reader)),
+        Form.Array => SqlValue.Array(Read(ref reader), reader.ReadInt32()),
         Form.Record => RecordValue.Create(_shapes.GetAt(reader.ReadInt32()).Key, Read(ref reader)),
         >= Form.SmallNumeric and var form => Numeric.Small(reader.ReadInt64(), form - Form.SmallNumeric),
         var form => BehaviorOf(form).Decode(ref reader),

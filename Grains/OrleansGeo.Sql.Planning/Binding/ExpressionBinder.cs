@@ -94,7 +94,7 @@ internal static class ExpressionBinder
         var operand = Bind(subscript.Operand, scope);
         if (subscript.Operand is SubscriptSyntax && operand is Call call && call.Function == SpecialForms.Subscript)
             throw SqlException.Unsupported("more than one subscript");
-        return scope.Resolver.Subscript(operand, TriggerArguments.BindIndex(subscript, operand, scope));
+        return scope.Resolver.Subscript(operand, Bind(subscript.Index, scope));
     }
 
     private static Constant BindLiteral(LiteralSyntax literal, Scope scope)

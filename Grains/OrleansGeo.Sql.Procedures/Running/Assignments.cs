@@ -22,9 +22,11 @@ internal static class Assignments
             return ConvertRow(RecordValue.Of(value), to.Shape, context) ?? value;
         }
 
-        if (to.HasRecords && from.Element is { } element)
+        // No array is read from a string with bounds.
+        if (from.Element is { } element && (to.HasRecords || (to.Element is not null && value.LowerBound == 0)))
         {
-            return SqlValue.Array(Array.ConvertAll(value.AsArray, item => Convert(new(element, item), to.Element!, context)));
+            var items = Array.ConvertAll(value.AsArray, item => Convert(new(element, item), to.Element!, context));
+            return to.Fit(SqlValue.Array(items, value.LowerBound), truncates: false);
         }
 
         return Conversions.Exists(from, to, CastContext.Assignment)
@@ -48,7 +50,7 @@ internal static class Assignments
             throw new SqlException(SqlStates.NullNotAllowed, "the subscript in an assignment must not be null");
         }
 
-        var position = (int)Convert(subscript, SqlType.Integer, context).AsInt64;
+        var position = Convert(subscript, SqlType.Integer, context).AsInt64 + 1 - array.Value.LowerBound;
         var before = array.Value.IsNull ? [] : array.Value.AsArray;
         if (position < 1 || (before.Length == 0 && position > 1))
         {
@@ -58,7 +60,7 @@ internal static class Assignments
         var items = new SqlValue[ValueLimits.CheckArrayLength(Math.Max(before.Length, position))];
         before.CopyTo(items, 0);
         items[position - 1] = Convert(element, type, context);
-        return array with { Value = SqlValue.Array(items) };
+        return array with { Value = SqlValue.Array(items, array.Value.LowerBound) };
     }
 
     // Returns null if the row can stay as it is.

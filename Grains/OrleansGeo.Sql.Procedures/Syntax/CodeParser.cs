@@ -16,9 +16,7 @@ internal static class CodeParser
     {
         try
         {
-            var reader = new SqlReader(new(routine.Body), new() { IsOfTrigger = routine.Result is { IsTrigger: true } });
-            if (reader.Names.IsOfTrigger)
-                Planning.Binding.TriggerArguments.CheckUses(routine.Body);
+            var reader = new SqlReader(new(routine.Body), new());
             var given = DeclareGiven(routine, reader.Names);
             var body = routine.Language == RoutineSyntax.Sql ? ParseSql(routine, reader) : ParsePlPgSql(routine, reader);
             return new(body, given, reader.Names.SlotCount, [.. reader.Taken]);

@@ -15,7 +15,6 @@ internal sealed class EmbeddedSql
         var positions = Uses.Index().ToLookup(static use => use.Item, static use => use.Index);
         Variables = new([.. uses.Keys], names.Conflict)
         {
-            IsOfTrigger = names.IsOfTrigger,
             Firsts = [.. Uses.Select(place => positions[place].First())],
         };
         try

@@ -7,9 +7,6 @@ internal sealed class VariableScopes
 
     public VariableConflict Conflict { get; set; }
 
-    /// <inheritdoc cref="VariableNames.IsOfTrigger"/>
-    public bool IsOfTrigger { get; init; }
-
     public int SlotCount { get; private set; }
 
     public void Enter(string? label, bool isLoop = false) => _levels.Add(new(label, isLoop, new(StringComparer.Ordinal)));

@@ -20,7 +20,7 @@ internal sealed class BoundTrigger
         _condition = spec.Condition is { } text ? ExpressionCompiler.Compile(StoredTriggers.Bind(text, change.Table), id => id) : null;
         _shown = [.. Enumerable.Range(0, table.Columns.Length).Where(position => !table.Columns[position].IsHidden)];
         _shape = new([.. _shown.Select(at => new RecordField(table.Columns[at].Name, table.Columns[at].Type))], table.LocalName);
-        var arguments = spec.Arguments.IsEmpty ? default : SqlValue.Array([.. spec.Arguments.Select(static one => SqlValue.Text(one))]);
+        var arguments = spec.Arguments.IsEmpty ? default : SqlValue.Array([.. spec.Arguments.Select(SqlValue.Text)], lowerBound: 0);
         _facts = new(StringComparer.Ordinal)
         {
             ["tg_name"] = new(SqlValue.Text(spec.Name), SqlType.Identifier),

@@ -16,7 +16,7 @@ internal static class RoutineBinder
     public static Expression? TryBind(CallSyntax syntax, Scope scope)
     {
         if (TryResolve(syntax, scope) is not { } call)
-            return TriggerArguments.TryBindBound(syntax, scope);
+            return null;
         if (call.Target.State is not null)
             return FoldBinder.Bind(syntax, call, scope);
         if (call.Target.Routine.Syntax.ReturnsSet)

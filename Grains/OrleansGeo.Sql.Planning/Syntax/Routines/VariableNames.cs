@@ -22,9 +22,6 @@ internal sealed record VariableNames(ImmutableArray<string> Paths, VariableConfl
     /// <summary>The same for a field of a record that has no value yet.</summary>
     public static SqlType Unassigned => SqlType.Any;
 
-    /// <summary>True in the body of a trigger function.</summary>
-    public bool IsOfTrigger { get; init; }
-
     /// <summary>For each parameter, the first that has the same variable. GROUP BY must find a key under any of its names.</summary>
     public required ImmutableArray<int> Firsts { get; init; }
 
