@@ -29,4 +29,12 @@ internal sealed record ObjectUse(long Record, int Part = ObjectUse.Whole, UserKi
 {
     public const int Whole = 0;
     public const int PrimaryKey = int.MaxValue;
+
+    /// <summary>True if it needs the sequence of that column, and not the column itself.</summary>
+    [StoredSince(4)]
+    internal bool IsOfSerial { get; init; }
+
+    /// <summary>The name of an index of that table which a view needs, or null. A rewrite gives an index another id.</summary>
+    [StoredSince(4)]
+    internal string? Index { get; init; }
 }

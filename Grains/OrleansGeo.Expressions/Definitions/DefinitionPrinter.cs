@@ -16,7 +16,7 @@ internal enum PrintStyle
     Full,
 }
 
-/// <summary>Writes the tree of a check, default or index as SQL. The text has the same meaning with any settings.</summary>
+/// <summary>Writes the tree of a definition as SQL. The text has the same meaning with any settings.</summary>
 /// <param name="nameOfColumn">Returns the text for the column with an id.</param>
 /// <param name="style">The layout.</param>
 internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintStyle style)
@@ -37,8 +37,12 @@ internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintSty
     /// <summary>Returns the text for an enum, a domain or an array of one. By default it has the schema.</summary>
     public Func<SqlType, string> NameOfType { get; init; } = static type => type.QualifiedName;
 
-    /// <summary>Does the same for a function or sequence.</summary>
-    public Func<ObjectLink, string> NameOfObject { get; init; } = static link => QualifiedNameOf(link.Name);
+    /// <summary>Does the same for a function, a sequence or a field.</summary>
+    public Func<ObjectLink, string> NameOfObject { get; init; } =
+        static link => link.Kind == LinkKind.Column ? Identifiers.Quote(link.Name) : QualifiedNameOf(link.Name);
+
+    /// <summary>Does the same for the row that has the column with an id.</summary>
+    public Func<int, string> NameOfRow { get; init; } = static _ => "";
 
     /// <summary>Returns a stored name with its schema, as SQL writes it.</summary>
     public static string QualifiedNameOf(string stored) =>
@@ -62,6 +66,7 @@ internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintSty
             KeywordValue value => (value.Keyword, Level.Atom),
             Cast { IsCollate: true } cast =>
                 ($"({Print(cast.Operand, Level.Atom)} COLLATE {cast.Type.Collation?.QuotedName ?? "\"default\""})", Level.Atom),
+            Cast { Type.HasRecords: true } cast => (Print(cast.Operand, Level.Atom), Level.Atom),
             Cast cast => (WithCast(cast.Operand, cast.Type), Level.Atom),
             And all => (string.Join(" AND ", all.Operands.Select(one => Print(one, Level.And))), Level.And),
             Or any => (string.Join(" OR ", any.Operands.Select(one => Print(one, Level.Or))), Level.Or),
@@ -75,8 +80,13 @@ internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintSty
             Case choice => (PrintCase(choice), Level.Atom),
             Coalesce first => ($"COALESCE({PrintAll(first.Operands)})", Level.Atom),
             ArrayConstructor array => ($"ARRAY[{PrintAll(array.Elements)}]", Level.Atom),
-            NextValue next => ($"nextval({Identifiers.QuoteText(NameOfObject(next.Link))}::regclass)", Level.Atom),
+            NextValue next => ($"nextval({PrintSequence(next.Link)})", Level.Atom),
+            SequenceValue { IsLast: true } => ("lastval()", Level.Atom),
+            SequenceValue { Arguments: [] } call => ($"currval({PrintSequence(call.Link)})", Level.Atom),
+            SequenceValue call => ($"setval({PrintSequence(call.Link)}, {PrintAll(call.Arguments)})", Level.Atom),
             FunctionCall call => (PrintFunction(call), Level.Atom),
+            RowField field => ($"({Print(field.Arguments[0], Level.Any)}).{NameOfObject(field.Link)}", Level.Atom),
+            _ when node.IsWholeRow() => ($"{NameOfRow(node.ColumnIds().FirstOrDefault())}.*", Level.Atom),
             _ => PrintCall((Call)node),
         };
         return level < place || (style == PrintStyle.Full && level != Level.Atom) ? $"({text})" : text;
@@ -118,14 +128,19 @@ internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintSty
         var (name, all) => $"{Identifiers.Quote(name)}({PrintAll(all)})",
     };
 
+    private string PrintSequence(ObjectLink link) => $"{Identifiers.QuoteText(NameOfObject(link))}::regclass";
+
+    // The tree has no names of parameters, so only the defaults at the end can be left out.
     private string PrintFunction(FunctionCall call)
     {
-        var arguments = call.Arguments.Select((one, i) =>
+        var given = Enumerable.Range(1, call.Arguments.Length).LastOrDefault(count => !call.Defaults.Contains(count - 1));
+        var arguments = call.Arguments.Take(given).Select((one, i) =>
             (call.IsVariadic && i == call.Arguments.Length - 1 ? "VARIADIC " : "") + Print(one, Level.Any));
         return $"{NameOfObject(call.Link)}({string.Join(", ", arguments)})";
     }
 
-    private string PrintContainer(Expression value) => value is ColumnRef ? Print(value, Level.Atom) : $"({Print(value, Level.Any)})";
+    private string PrintContainer(Expression value) =>
+        value is ColumnRef || value.IsWholeRow() ? Print(value, Level.Atom) : $"({Print(value, Level.Any)})";
 
     private string PrintCase(Case choice)
     {
@@ -141,7 +156,7 @@ internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintSty
         var text = constant.Value.IsNull ? null : constant.Type.Format(constant.Value);
         return (constant.Type.Kind, text) switch
         {
-            (TypeKind.Unknown, _) => text is null ? "NULL" : Identifiers.QuoteText(text),
+            (TypeKind.Unknown or TypeKind.Record, _) => text is null ? "NULL" : Identifiers.QuoteText(text),
             (_, null) => $"NULL::{NameOf(constant.Type)}",
             (TypeKind.Boolean, _) => constant.Value.IsTrue ? "true" : "false",
             (TypeKind.Integer, [not '-', ..]) => text,

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>Reads and changes the trees of checks, defaults, generated columns and indexes. See docs/adr/0093.</summary>
+/// <summary>Reads and changes the trees of checks, defaults, generated columns, indexes and triggers. See docs/adr/0093.</summary>
 internal static class DefinitionTrees
 {
     /// <summary>Returns the nodes of a tree, each before its children.</summary>
@@ -19,6 +19,10 @@ internal static class DefinitionTrees
     public static int[] ColumnIds(this Expression root) =>
         [.. root.Nodes().OfType<ColumnRef>().Select(static one => one.Column).Distinct()];
 
+    /// <summary>Does the same without the columns of whole rows. As in PostgreSQL, a definition does not depend on those.</summary>
+    public static int[] NamedColumnIds(this Expression root) =>
+        root.Rewrite(static node => node.IsWholeRow() ? Constant.True : null).ColumnIds();
+
     /// <summary>True if the same row always gives the same result.</summary>
     public static bool IsImmutable(this Expression root) => !root.Contains(static node => node.OwnVolatility != Volatility.Immutable);
 
@@ -29,6 +33,11 @@ internal static class DefinitionTrees
     /// <summary>True if a tree has a date, time or interval as a constant. The text of such a constant can depend on settings.</summary>
     public static bool HasTimeConstant(this Expression root) => root.Contains(static node =>
         node is Constant { Value.IsNull: false } && (node.Type.Element ?? node.Type).Kind is >= TypeKind.Date and <= TypeKind.Interval);
+
+    /// <summary>Returns the collations of CREATE COLLATION that a tree names.</summary>
+    public static IEnumerable<Collation> OwnCollations(this Expression root) => root.WithWrittenCollations().Nodes()
+        .Where(static node => node is Cast { IsCollate: true, Type.Collation.IsPredefined: false })
+        .Select(static node => node.Type.Collation!).Where(static one => one != Collation.Undecided).Distinct();
 
     /// <summary>Changes each node, after its children.</summary>
     public static Expression RewriteUp(this Expression node, Func<Expression, Expression> change) => change(

@@ -19,7 +19,7 @@ internal sealed class Retyping(Resolver resolver, Func<ColumnRef, Expression> re
             return replace(column);
         }
 
-        if (node is Constant or KeywordValue or NextValue)
+        if (node is Constant or KeywordValue or NextValue || node.IsWholeRow())
         {
             return node;
         }
@@ -38,7 +38,7 @@ internal sealed class Retyping(Resolver resolver, Func<ColumnRef, Expression> re
             Coalesce => resolver.Coalesce(operands),
             ArrayConstructor => resolver.Array(operands),
             Call call => ResolveCall(call, operands),
-            FunctionCall call => call.WithChildren([.. operands.Zip(call.Arguments, (next, before) => Pass(next, before.Type, call))]),
+            LinkedCall call => call.WithChildren([.. operands.Zip(call.Arguments, (next, before) => Pass(next, before.Type, call))]),
             _ => node.WithChildren(operands),
         };
     }
@@ -67,7 +67,7 @@ internal sealed class Retyping(Resolver resolver, Func<ColumnRef, Expression> re
         var function => resolver.Function(function.Name, operands),
     };
 
-    private Expression Pass(Expression argument, SqlType parameter, FunctionCall call)
+    private Expression Pass(Expression argument, SqlType parameter, LinkedCall call)
     {
         if (!Conversions.Exists(argument.Type, parameter, CastContext.Implicit))
         {

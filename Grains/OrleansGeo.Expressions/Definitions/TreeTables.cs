@@ -24,7 +24,18 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
         EnumOfColumn = 2,
         Linked = 3,
         Row = 4,
+
+        // The row of a table, whose columns may change. Each value has its own fields.
+        OpenRow = 5,
     }
+
+    /// <summary>Returns the whole rows that the tree can read, with the present columns of their table.</summary>
+    public Func<Expression[]> Rows { get; init; } = static () => [];
+
+    public void WriteWholeRow(CodecWriter writer, Expression row) =>
+        writer.WriteInt32(Array.FindIndex(Rows(), one => one.ColumnIds().FirstOrDefault() == row.ColumnIds().FirstOrDefault()));
+
+    public Expression ReadWholeRow(ref CodecReader reader) => ItemAt(Rows(), reader.ReadInt32());
 
     public void WriteColumn(CodecWriter writer, ColumnRef column) =>
         writer.WriteInt32(Array.FindIndex(inputs, one => one.Column == column.Column));
@@ -44,7 +55,6 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
     public ObjectLink ReadLink(ref CodecReader reader) => ItemAt(links, reader.ReadInt32());
 
     /// <summary>Writes a type. An enum or domain becomes a reference.</summary>
-    /// <exception cref="SqlException">It is the row type of a table.</exception>
     public void WriteType(CodecWriter writer, SqlType type)
     {
         var isArray = type is { Element: not null, Domain: null, IsVector: false };
@@ -55,9 +65,13 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
         {
             WriteDefined(writer, defined);
         }
-        else if (scalar.Shape is { } shape)
+        else if (scalar.Shape is { Table: null } shape)
         {
             WriteRow(writer, shape);
+        }
+        else if (scalar.Kind == TypeKind.Record)
+        {
+            writer.WriteByte((byte)TypeForm.OpenRow);
         }
         else
         {
@@ -74,6 +88,7 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
             TypeForm.BuiltIn => reader.ReadType(),
             TypeForm.EnumOfColumn => ItemAt(_enums, reader.ReadInt32())?.Type ?? throw new CodecException("a column has lost its enum"),
             TypeForm.Linked => parseType(ReadLink(ref reader).Name),
+            TypeForm.OpenRow => SqlType.Record,
             _ => new RecordShape(reader.ReadList((ref r) => new RecordField(r.ReadString(), ReadType(ref r)))).ToType(),
         };
         var type = isArray ? scalar.ToArray() : scalar;
@@ -113,12 +128,6 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
 
     private void WriteRow(CodecWriter writer, RecordShape shape)
     {
-        // Its fields would have to follow the columns of that table.
-        if (shape.Table is not null)
-        {
-            throw SqlException.Unsupported("the row type of a table in a check, default or index");
-        }
-
         writer.WriteByte((byte)TypeForm.Row);
         writer.WriteList(shape.Fields, (w, field) =>
         {

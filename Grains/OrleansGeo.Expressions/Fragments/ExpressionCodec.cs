@@ -34,6 +34,10 @@ internal static class ExpressionCodec
         FunctionCall = 18,
         NextValue = 19,
         Keyword = 20,
+        WholeRow = 21,
+        RowField = 22,
+        SequenceValue = 23,
+        LastValue = 24,
     }
 
     /// <summary>Tells if a node can be written, without regard to its children.</summary>
@@ -106,24 +110,27 @@ internal static class ExpressionCodec
         FunctionCall => NodeKind.FunctionCall,
         NextValue => NodeKind.NextValue,
         KeywordValue => NodeKind.Keyword,
+        RowField => NodeKind.RowField,
+        SequenceValue call => call.IsLast ? NodeKind.LastValue : NodeKind.SequenceValue,
         _ => null,
     };
 
     private static NodeKind StoredKindOf(Expression node) => node switch
     {
         Cast { IsCollate: true } => NodeKind.Collate,
-        Call { Function.IsVariadic: true, Arguments.IsEmpty: true } => throw SqlException.Unsupported("ROW() in a check, default or index"),
+        _ when node.IsWholeRow() => NodeKind.WholeRow,
+        Call { Function.IsVariadic: true, Arguments.IsEmpty: true } => throw SqlException.Unsupported("ROW() in a definition"),
         Call call when SpecialForms.TestOf(call.Function) is not null => NodeKind.QuantifiedCall,
         Call call when Signatures.Find(call.Function.ToString()) is null =>
-            throw SqlException.Unsupported($"{call.Function.Name} in a check, default or index"),
-        _ => KindOf(node) ?? throw SqlException.Unsupported("this expression in a check, default or index"),
+            throw SqlException.Unsupported($"{call.Function.Name} in a definition"),
+        _ => KindOf(node) ?? throw SqlException.Unsupported("this expression in a definition"),
     };
 
     private static void Write(CodecWriter writer, Expression node, TreeTables? stored)
     {
         Invariant.Holds(stored is not null || CanWrite(node));
         writer.WriteByte((byte)(stored is null ? KindOf(node)!.Value : StoredKindOf(node)));
-        var children = node.Children;
+        var children = node.IsWholeRow() ? [] : node.Children;
         writer.WriteUInt64((ulong)children.Length);
         foreach (var child in children)
         {
@@ -159,6 +166,9 @@ internal static class ExpressionCodec
                 WriteType(writer, cast.Type, stored);
                 writer.WriteBool(cast.Truncates);
                 break;
+            case Call when node.IsWholeRow():
+                stored!.WriteWholeRow(writer, node);
+                break;
             case Call call when SpecialForms.TestOf(call.Function) is var (test, isAll):
                 writer.WriteString(test.ToString());
                 writer.WriteBool(isAll);
@@ -173,8 +183,12 @@ internal static class ExpressionCodec
             case FunctionCall call:
                 WriteFunction(writer, call, stored!);
                 break;
-            case NextValue next:
-                stored!.WriteLink(writer, next.Link);
+            case NextValue or SequenceValue { IsLast: false }:
+                stored!.WriteLink(writer, ((LinkedCall)node).Link);
+                break;
+            case RowField field:
+                stored!.WriteLink(writer, field.Link);
+                stored.WriteType(writer, field.Type);
                 break;
             case KeywordValue value:
                 writer.WriteString(value.Keyword);
@@ -188,6 +202,7 @@ internal static class ExpressionCodec
         writer.WriteList(call.ParameterTypes, stored.WriteType);
         writer.WriteBool(call.IsVariadic);
         stored.WriteType(writer, call.Type);
+        writer.WriteList(call.Defaults, static (w, position) => w.WriteInt32(position));
     }
 
     private static void WriteType(CodecWriter writer, SqlType type, TreeTables? stored)
@@ -256,9 +271,16 @@ internal static class ExpressionCodec
             (NodeKind.QuantifiedCall, [_, _]) => new Call(
                 SpecialForms.Quantified(Find<ScalarFunction>(reader.ReadString(), 2), reader.ReadBool()), children, SqlType.Boolean),
             (NodeKind.FunctionCall, _) => new FunctionCall(
-                stored.ReadLink(ref reader), reader.ReadList(stored.ReadType), reader.ReadBool(), children, stored.ReadType(ref reader)),
+                stored.ReadLink(ref reader), reader.ReadList(stored.ReadType), reader.ReadBool(), children, stored.ReadType(ref reader))
+            {
+                Defaults = reader.ReadList(static (ref r) => r.ReadInt32()),
+            },
+            (NodeKind.SequenceValue, [] or [_, _]) => new SequenceValue(stored.ReadLink(ref reader), children),
+            (NodeKind.LastValue, []) => SequenceValue.Last,
             (NodeKind.NextValue, []) => new NextValue(stored.ReadLink(ref reader)),
             (NodeKind.Keyword, [var value]) => new KeywordValue(reader.ReadString(), value),
+            (NodeKind.WholeRow, []) => stored.ReadWholeRow(ref reader),
+            (NodeKind.RowField, [_]) => new RowField(stored.ReadLink(ref reader), children, stored.ReadType(ref reader)),
             _ => null,
         };
 

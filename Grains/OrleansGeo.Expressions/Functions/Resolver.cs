@@ -310,12 +310,6 @@ internal sealed class Resolver(EvaluationContext context)
         symbol = symbol == "!=" ? "<>" : symbol;
         if (JsonConcatenation.HasUntypedOperand(symbol, operands))
         {
-            // Only a change of the schema has that function, so the expression is not stored yet.
-            if (IsForStoredExpression && context.HasRoutine is not null)
-            {
-                throw JsonConcatenation.RefusalInDefinition();
-            }
-
             operands = IsForStoredExpression ? operands : [.. operands.Select(Known)];
         }
 

@@ -1,8 +1,8 @@
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// The operator <c>||</c> between json and a literal or parameter without a type. It joins strings, as in PostgreSQL. In the stored
-/// expressions of a table it merges JSON values, because indexes and rows hold such results. So a new definition must name the type.
+/// The operator <c>||</c> between json and a literal or parameter without a type. It joins strings, as in PostgreSQL. In a definition
+/// that is stored as a string it merges JSON values, because indexes and rows hold such results.
 /// </summary>
 internal static class JsonConcatenation
 {
@@ -15,8 +15,4 @@ internal static class JsonConcatenation
     {
         Function.Name: "||", Arguments: [{ Type.Kind: TypeKind.Json } left, { Type.Kind: TypeKind.Json } right],
     } && (left is Constant || right is Constant);
-
-    public static SqlException RefusalInDefinition() => new(
-        SqlStates.FeatureNotSupported,
-        "in a definition, a literal beside json needs a type: write 'a'::text || value to join strings, or use jsonb to merge values");
 }

@@ -27,9 +27,15 @@ internal static class RecordForms
     /// <summary>Returns a record with one value for each field of the shape.</summary>
     public static Expression Row(RecordShape shape, ImmutableArray<Expression> values) => new Call(s_row, values, shape.ToType());
 
+    /// <summary>True for the whole row of a table, such as <c>NEW</c>. Its children are the visible columns.</summary>
+    public static bool IsWholeRow(this Expression node) => node is Call { Type.Shape.Table: not null } call && call.Function == s_row;
+
     /// <summary>Returns a field, by its index from 0, of a record whose type has a shape.</summary>
-    public static Expression Field(Expression record, int index) =>
-        new Call(s_field, [record, new Constant(SqlValue.Int64(index + 1), SqlType.Integer)], record.Type.Shape!.Fields[index].Type);
+    public static Expression Field(Expression record, int index) => Field(record, index, record.Type.Shape!.Fields[index].Type);
+
+    /// <summary>Does the same for any record, given the type of the field.</summary>
+    public static Expression Field(Expression record, int index, SqlType type) =>
+        new Call(s_field, [record, new Constant(SqlValue.Int64(index + 1), SqlType.Integer)], type);
 
     /// <summary>Returns IS NULL or IS NOT NULL. A record of which only some fields are null is neither.</summary>
     public static Expression IsNull(Expression record, bool isNegated) =>

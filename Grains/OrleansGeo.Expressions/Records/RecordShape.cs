@@ -29,6 +29,9 @@ internal sealed class RecordShape : IEquatable<RecordShape>
     /// <summary>The name of the table whose row this is, or null.</summary>
     public string? Table { get; }
 
+    /// <summary>The stored name of that table or view; null for a system table. Shapes that differ only in this are equal.</summary>
+    public string? Source { get; init; }
+
     public SqlType ToType() => SqlType.Record with { Shape = this };
 
     /// <summary>True for types of records whose comparison fails when it reaches some field. Their hashes would hide that.</summary>

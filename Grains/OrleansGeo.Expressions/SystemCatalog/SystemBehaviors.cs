@@ -60,7 +60,8 @@ internal sealed class PlainOidBehavior() : OidBehavior(new(TypeKind.Oid))
 /// <summary>An oid whose text is the name of its object. The oid 0 is a hyphen, and one without an object stays a number.</summary>
 internal abstract class NamedOidBehavior(SqlType type) : OidBehavior(type)
 {
-    public sealed override SqlValue Parse(string text, EvaluationContext context) => text == "-" ? SqlValue.Int64(0)
+    public sealed override SqlValue Parse(string text, EvaluationContext context) =>
+        text == "-" || (context.NeedsOnlyTypes && this is RegClassBehavior) ? SqlValue.Int64(0)
         : text.Length > 0 && text.All(char.IsAsciiDigit) ? FromOid(base.Parse(text, context).AsInt64, context)
         : Find(text, context);
 

@@ -70,6 +70,9 @@ internal sealed class EvaluationContext
     /// <summary>If it is set, binding tells it the types of the strings in its text.</summary>
     public LiteralTypes? Literals { get; set; }
 
+    /// <summary>True while a query is bound only for its types. A literal of regclass then needs no catalog, and reads as zero.</summary>
+    public bool NeedsOnlyTypes { get; set; }
+
     /// <summary>True in a database with LC_CTYPE "C". An expression that is bound without its catalog would ignore that.</summary>
     public bool RefusesDefaultCase { get; set; }
 

@@ -3,8 +3,8 @@ using OrleansGeo.Expressions;
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The collations of CREATE COLLATION, which are a list in the record of their database. A column has a copy of its collation in its type,
-/// so rows never depend on that list. Pure. See docs/adr/0067.
+/// The collations of CREATE COLLATION, which are a list in the record of their database. Each column, expression and view has a copy of its
+/// collation, so it never depends on that list. Pure. See docs/adr/0067.
 /// </summary>
 internal static class DatabaseCollations
 {
@@ -32,9 +32,9 @@ internal static class DatabaseCollations
         column.HasCollation && CollatedTypes.Parse(column.SqlType!)?.Collation is { IsPredefined: false } own ? SpecOf(own) : null;
 
     /// <summary>Returns a database with those collations of some tables whose names it lacks, and with their schemas.</summary>
-    public static DatabaseRecord WithThoseOf(DatabaseRecord database, IEnumerable<TableSpec> tables)
+    public static DatabaseRecord WithThoseOf(DatabaseRecord database, IEnumerable<TableDescriptor> tables)
     {
-        var used = tables.SelectMany(static table => table.Columns).Select(Of).OfType<CollationSpec>();
+        var used = tables.SelectMany(ObjectUses.CollationsIn).Select(static one => one.Collation);
         ImmutableArray<CollationSpec> all = [.. database.Spec.Collations.UnionBy(used, static one => (one.Schema, one.Name))];
         return DatabaseSchemas.With(database with { Spec = database.Spec with { Collations = all } }, all.Select(static one => one.Schema));
     }

@@ -72,7 +72,7 @@ internal sealed class NameUpdates(CatalogEdits edits, ObjectGraph before, string
     private GeoError? Update(long identity)
     {
         var user = HeldTables.WithoutHold(Objects.FindRecord(identity)!);
-        var next = TableExpressions.Relink(WithMovedFunctions(WithSignatures(user)), Current);
+        var next = TableExpressions.Relink(WithMovedUses(WithSignatures(user)), Current);
         return ReferenceEquals(next, user) ? null : edits.Apply(new(new DefinitionChange(user, next.Spec)));
     }
 
@@ -89,32 +89,53 @@ internal sealed class NameUpdates(CatalogEdits edits, ObjectGraph before, string
                 : new(link.Kind, place.Record, place.Id, QualifiedNames.Join(routine.Schema, routine.Syntax.Name));
         }
 
-        return SerialLinks.Find(link, Objects) ?? link;
+        return link.Kind == LinkKind.Column && TableFields.Find(Objects.FindRecord(link.Record), link.Part) is var (_, name)
+            ? link with { Name = name }
+            : SerialLinks.Find(link, Objects) ?? link;
     }
 
-    private TableDescriptor WithMovedFunctions(TableDescriptor user)
+    private TableDescriptor WithMovedUses(TableDescriptor user)
     {
-        if (ObjectUses.Of(user).All(use => Moved(use) == use))
+        if (user.Spec.Uses.Concat(user.Spec.Indexes.SelectMany(static index => index.Functions)).All(use => Moved(use) == use))
         {
             return user;
         }
 
         var spec = user.Spec with
         {
-            Uses = [.. user.Spec.Uses.Select(Moved)],
+            Uses = [.. user.Spec.Uses.Select(Moved).Distinct()],
             Indexes = [.. user.Spec.Indexes.Select(index => index with { Functions = [.. index.Functions.Select(Moved)] })],
+            View = user.Spec.View is { } view ? view with { Names = [.. view.Names.Select(Moved)] } : null,
         };
-        if (spec.View is { } view)
+        return user with { Spec = spec };
+    }
+
+    private ViewName Moved(ViewName name)
+    {
+        if (name.Gap is ViewGap.Field or ViewGap.Fields || before.FindRecord(name.Record) is not { } record)
         {
-            spec = spec with { View = view with { Names = [.. view.Names.Select(name => name with { Record = RecordOf(name) })] } };
+            return name;
         }
 
-        return user with { Spec = spec };
+        var use = Moved(ObjectUses.UseOf(name, record));
+        return name with { Record = use.Record, Part = use.Part, Alias = use.Index ?? name.Alias };
+    }
 
-        ObjectUse Moved(ObjectUse use) => PlaceOf(use.Record, use.Part) is var (record, id) ? use with { Record = record, Part = id } : use;
+    private ObjectUse Moved(ObjectUse use)
+    {
+        if (use.IsOfSerial && Current(new(LinkKind.Sequence, use.Record, use.Part, Name: "")) is { Part: ObjectUse.Whole } detached)
+        {
+            return new(detached.Record, ObjectUse.Whole, use.User, use.UserId);
+        }
 
-        long RecordOf(ViewName name) =>
-            user.Spec.Uses.Where(use => use.Record == name.Record).Select(use => Moved(use).Record).FirstOrDefault(name.Record);
+        if (use.Index is { } name && before.FindRecord(use.Record) is { } former && Objects.FindRecord(use.Record) is { } next)
+        {
+            var id = former.IndexStates.Where((_, i) => former.Spec.Indexes[i].Name == name).FirstOrDefault()?.Id;
+            return use with { Index = next.Spec.Indexes.Where((_, i) => next.IndexStates[i].Id == id).FirstOrDefault()?.Name ?? name };
+        }
+
+        var (record, part) = PlaceOf(use.Record, use.Part);
+        return use with { Record = record, Part = part };
     }
 
     // A signature has the names of its types, and an aggregate also has the names of its functions.

@@ -57,6 +57,7 @@ internal sealed class OperatorCompiler
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
             WriteNode write => CompileWithTriggers(write, outer),
+            ViewWriteNode view => new TriggeredOperator(Compile(view.Input, outer), [view.Write]),
             WithNode with => _run.Track(new WithOperator(
                 with, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition))),
             CteScanNode scan => new CteScanOperator(scan.Id),

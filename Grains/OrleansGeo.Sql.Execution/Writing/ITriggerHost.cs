@@ -12,5 +12,5 @@ internal interface ITriggerHost
     ValueTask<SqlValue> CallAsync(TriggerCall call, SqlValue[] arguments, PendingChanges changes);
 
     /// <summary>Called after the last row of a write.</summary>
-    void End(TriggeredWrite write, PendingChanges changes);
+    ValueTask EndAsync(TriggeredWrite write, PendingChanges changes);
 }

@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Reports the beginning and the end of a write, for the triggers that fire once for each statement.</summary>
-internal sealed class TriggeredOperator(WriteOperator write, ImmutableArray<TriggeredWrite> triggered) : Operator
+internal sealed class TriggeredOperator(Operator write, ImmutableArray<TriggeredWrite> triggered) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
@@ -19,7 +19,7 @@ internal sealed class TriggeredOperator(WriteOperator write, ImmutableArray<Trig
 
         foreach (var one in triggered.Reverse())
         {
-            frame.Run.Triggers.End(one, frame.Run.Changes);
+            await frame.Run.Triggers.EndAsync(one, frame.Run.Changes);
         }
     }
 }

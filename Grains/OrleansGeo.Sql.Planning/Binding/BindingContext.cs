@@ -21,7 +21,7 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>True if the result becomes a part of the definition of a table, and not of a plan.</summary>
     public bool IsForDefinition { get; init; }
 
-    /// <summary>True if the names of the statement can stand for whole rows, and its calls can need a gateway.</summary>
+    /// <summary>True if the calls of the statement can need a gateway.</summary>
     public bool IsForPlan => catalog is not null && !IsForDefinition;
 
     public ExpressionSyntax? AsOfSystemTime { get; init; }

@@ -16,6 +16,17 @@ internal static class CollationResolution
         return found;
     }
 
+    /// <summary>Does the same for the COLLATE of an expression.</summary>
+    /// <exception cref="SqlException">There is no such collation.</exception>
+    public static Collation? Bind(TableSyntax name, BindingContext statement)
+    {
+        var found = statement.View?.Collations.FirstOrDefault(one => (one.Schema, one.Name) == (name.Schema?.Text, name.Name.Text))
+            ?? Find(name, statement.Catalog);
+        if (found is { IsPredefined: false })
+            statement.NewView?.NoteCollation(name, found);
+        return found;
+    }
+
     public static bool TryFind(TableSyntax name, ICollationCatalog? catalog, out Collation? collation)
     {
         if (name.Schema is null or { Text: BuiltInObjects.CatalogSchema } && PredefinedCollations.TryFind(name.Name.Text, out collation))

@@ -72,7 +72,7 @@ internal static class ExpressionBinder
         CaseSyntax choice => BindCase(choice, scope),
         CastSyntax cast => BindCast(cast, scope),
         CollateSyntax collate =>
-            CollationRules.Collate(Bind(collate.Operand, scope), CollationResolution.Find(collate.Collation, scope.Statement.Catalog)),
+            CollationRules.Collate(Bind(collate.Operand, scope), CollationResolution.Bind(collate.Collation, scope.Statement)),
         CallSyntax call => CallBinder.Bind(call, scope),
         KeywordCallSyntax call => CallBinder.BindKeyword(call, scope),
         ArraySyntax array => scope.Resolver.Array(BindAll(array.Elements, scope)),

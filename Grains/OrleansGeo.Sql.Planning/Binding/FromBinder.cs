@@ -86,6 +86,7 @@ internal static class FromBinder
         {
             Schema = syntax.Alias is null ? table.Schema : null,
             Table = table.LocalName,
+            Source = table.Name,
             IsStored = true,
             Version = version.Reference,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
@@ -101,6 +102,7 @@ internal static class FromBinder
     private static BoundFrom BindSequence(SqlTable sequence, int column, TableSyntax syntax, Scope scope)
     {
         var state = SequenceBinder.StateOf(sequence, column, scope);
+        scope.Statement.NewView?.NoteSequence(syntax);
         var relation = Expose(syntax.Name.Text, state.Columns, syntax.Alias, scope, syntax.Offset);
         return new(state, [relation with { Schema = syntax.Alias is null ? sequence.Schema : null }]);
     }

@@ -16,8 +16,6 @@ internal static class FunctionTableBinder
             BindingBudget.CheckListLength(calls.Sum(one => one.Call.Type.Shape?.Fields.Length ?? 1), function.Call.Offset);
         }
 
-        foreach (var (_, call) in calls)
-            ViewRecorder.CheckFieldsOf(call.Type, scope);
         var ordinality = syntax.HasOrdinality ? scope.AddColumn("ordinality", SqlType.BigInt) : null;
         var alias = calls.Count == 1 ? syntax.Alias?.Name.Text : null;
         ImmutableArray<TableFunctionColumn> columns =
@@ -32,6 +30,9 @@ internal static class FunctionTableBinder
             plan = new ProjectNode(plan, [.. plan.Columns.SelectMany(column => Expand(column, scope))]);
 
         var relation = FromBinder.Expose(calls[0].Name, plan.Columns, syntax.Alias, scope, syntax.Offset);
+        scope.Statement.NewView?.NoteFunctions(syntax, calls.ConvertAll(static one => one.Call.Type.Shape), relation);
+        if (calls is [{ Call.Type.Shape: { Source: not null } row }] && ordinality is null)
+            relation = relation with { Table = row.Table, Source = row.Source };
         return new(plan, [relation with { IsScalar = relation.Columns.Length == 1 && !hasRecords }], IsLateral: true);
     }
 

@@ -74,6 +74,7 @@ internal static class Locking
                 scope.Budget.SpendOnSearch(scope.Relations.Length, table.Offset);
                 var relation = scope.Relations.FirstOrDefault(relation => relation.Name == table.Text)
                     ?? throw new SqlException(SqlStates.UndefinedTable, $"relation \"{table.Text}\" is not in FROM", table.Offset);
+                scope.Statement.NewView?.NoteQualifier([table], relation, isHidden: false);
                 if (!relation.IsStored && !relation.IsView && !HasSubquery((query as SelectSyntax)?.From, table.Text))
                     throw SqlException.Unsupported($"{clause.Name} OF a WITH query, a join, a function or a system table", table.Offset);
             }

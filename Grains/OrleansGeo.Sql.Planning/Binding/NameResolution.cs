@@ -68,7 +68,11 @@ internal static class NameResolution
         if (FindOutwards(scope, name, NameMatch.Exact) is { } exact)
             return exact;
         if (FindRelation(name, scope) is { } relation)
+        {
+            scope.Statement.NewView?.NoteQualifier([name], relation, isHidden: false);
             return new(name.Text, RowBinder.BindWholeRow(relation, scope, name.Offset));
+        }
+
         return NameMatch.Of(name).Skip(1).Select(match => FindOutwards(scope, name, match)).FirstOrDefault(found => found is not null)
             ?? throw Missing(column, $"\"{name.Text}\"");
     }
@@ -110,8 +114,7 @@ internal static class NameResolution
         var name = qualifier[^1];
         var found = FindRelation(name, scope, qualifier.Length == 1 ? null : qualifier[0].Text) ?? throw new SqlException(
             SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
-        if (qualifier.Length > 1)
-            scope.Statement.NewView?.NoteSchema(qualifier, isNeeded: !ReferenceEquals(found, FindRelation(name, scope)));
+        scope.Statement.NewView?.NoteQualifier(qualifier, found, isHidden: qualifier.Length > 1 && IsHidden(found, scope));
         return found;
     }
 
@@ -128,6 +131,11 @@ internal static class NameResolution
         }
         return null;
     }
+
+    // True if the name of a table without its schema would not mean that table alone.
+    private static bool IsHidden(Relation table, Scope scope) =>
+        scope.Outwards().Select(outer => outer.Relations.RemoveAll(one => one.Name != table.Name)).First(static found => !found.IsEmpty)
+            is not [var only] || !ReferenceEquals(only, table);
 
     private static Relation RequireAllowed(Relation relation, Identifier name)
     {

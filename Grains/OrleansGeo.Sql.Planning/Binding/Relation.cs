@@ -34,6 +34,9 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>The name of the table whose rows these are, which is that of their type; null for other relations.</summary>
     public string? Table { get; init; }
 
+    /// <inheritdoc cref="RecordShape.Source"/>
+    public string? Source { get; init; }
+
     /// <summary>The offset of its item of FROM, if that item is not a join and can be given a <see cref="NotNull"/>.</summary>
     public int? ItemOffset { get; init; }
 

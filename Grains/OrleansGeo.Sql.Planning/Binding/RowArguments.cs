@@ -25,9 +25,9 @@ internal static class RowArguments
         if (call is { Name: "count", IsDistinct: false } && NameResolution.FindWholeRow(syntax, scope) is { NotNull: { } present })
             return NameResolution.Use(present, scope, syntax.Offset);
 
-        // A stored check can have no record, and those of earlier versions convert their row to jsonb.
+        // A check that is stored as a string can have no record, but it can convert its row to jsonb.
         var takesRow = call.Name is "to_jsonb" or "jsonb_build_array" || (call.Name == "jsonb_build_object" && index % 2 == 1);
-        return !scope.Statement.IsForPlan && takesRow && NameResolution.FindWholeRow(syntax, scope) is { } relation
+        return scope.Statement.Catalog is null && takesRow && NameResolution.FindWholeRow(syntax, scope) is { } relation
             ? ObjectOf(relation, syntax.Offset, scope)
             : null;
     }

@@ -17,8 +17,8 @@ internal static class RowBinder
         var values = ImmutableArray.CreateBuilder<Expression>(row.Fields.Length);
         foreach (var field in row.Fields)
         {
-            // A stored expression must name each column that it uses.
-            if (scope.Statement.IsForPlan && TryExpand(field, scope) is { } columns)
+            // An expression that is stored as a string must name each column that it uses.
+            if (scope.Statement.Catalog is not null && TryExpand(field, scope) is { } columns)
                 values.AddRange(columns.Select(column => column.Value));
             else
                 values.Add(ExpressionBinder.Bind(field, scope));
@@ -43,15 +43,14 @@ internal static class RowBinder
     {
         if (syntax.Name is not { } name)
             throw SqlException.Unsupported("the expansion of a row with * in this place");
-        if (scope.Statement.IsForPlan && QualifierOf(syntax.Operand, scope) is { } table)
+        if (scope.Statement.Catalog is not null && QualifierOf(syntax.Operand, scope) is { } table)
             return NameResolution.BindColumn(new(table, name, syntax.Operand.Offset), scope);
 
         var record = ExpressionBinder.Bind(syntax.Operand, scope);
-        ViewRecorder.CheckFieldsOf(record.Type, scope);
         var fields = (record.Type.Shape?.Fields ?? []).Index();
         return NameMatch.FindBest(name, match => fields.Where(one => match.Accepts(name.Text, one.Item.Name, isImplicit: false))) switch
         {
-            [var first, ..] => RecordForms.Field(record, first.Index),
+            [var first, ..] => FieldAt(record, first.Index, name, scope),
             _ when FunctionCatalog.BuiltIn.Find(name.Text).Count > 0 && record.Type.Kind != TypeKind.Record =>
                 throw SqlException.Unsupported("a call of a function that is written as a field"),
             _ when record.Type.Kind != TypeKind.Record => throw NotRecord(record, syntax.Offset),
@@ -65,15 +64,16 @@ internal static class RowBinder
         if (relation.IsScalar)
             return NameResolution.Use(relation.Columns[0].Value, scope, offset);
 
-        // The stored text would name its table, and would depend on columns that it does not name.
-        if (!scope.Statement.IsForPlan)
+        // A stored string would name its table, and would depend on columns that it does not name.
+        if (scope.Statement.Catalog is null)
             throw SqlException.Unsupported($"the whole row of \"{relation.Name}\" in {scope.Clause.Name}", offset);
 
         var columns = relation.Columns.RemoveAll(column => column is { IsHidden: true, IsInWholeRow: false });
         var fields = columns.Select(column =>
             new RecordField((relation.Table is null ? null : column.DeclaredName) ?? column.Name, column.Value.Type));
         var row = RecordForms.Row(
-            new([.. fields], relation.Table), [.. columns.Select(column => NameResolution.Use(column.Value, scope, offset))]);
+            new([.. fields], relation.Table) { Source = relation.Source },
+            [.. columns.Select(column => NameResolution.Use(column.Value, scope, offset))]);
         if (!relation.IsOptional)
             return row;
         if (relation.NotNull is { } present)
@@ -91,10 +91,16 @@ internal static class RowBinder
     private static ImmutableArray<Identifier>? QualifierOf(ExpressionSyntax operand, Scope scope) =>
         NameResolution.FindWholeRow(operand, scope) is null ? null : (operand as StarSyntax)?.Qualifier ?? [((ColumnSyntax)operand).Name];
 
+    private static Expression FieldAt(Expression record, int index, Identifier name, Scope scope)
+    {
+        scope.Statement.NewView?.NoteField(record.Type.Shape!, index, name);
+        return RecordForms.Field(record, index);
+    }
+
     private static ImmutableArray<NamedValue> FieldsOf(Expression record, Scope scope, int offset)
     {
         var shape = record.Type.Shape ?? throw NotRecord(record, offset);
-        ViewRecorder.CheckFieldsOf(record.Type, scope);
+        scope.Statement.NewView?.NoteFields(shape, offset);
         foreach (var _ in shape.Fields)
             scope.Budget.Measure(record, offset);
         return [.. shape.Fields.Select((field, index) => new NamedValue(field.Name, RecordForms.Field(record, index)))];

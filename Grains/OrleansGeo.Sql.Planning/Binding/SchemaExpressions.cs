@@ -34,15 +34,12 @@ internal static class SchemaExpressions
     /// <exception cref="SqlException">It is wrong, or its place does not allow it.</exception>
     public static Expression Bind(ExpressionSyntax syntax, ExpressionPlace place, BindingContext statement)
     {
-        var isDefault = place.Kind == PlaceKind.Default;
-        var scope = (isDefault ? Scope.Outermost(statement) : ScopeOfRow(place.Table, place.Columns, statement)) with
-        {
-            Clause = new($"{place.Name}s") { ForbidsColumns = isDefault, Types = isDefault ? TypeResolution.Among([place.Target!]) : null },
-        };
+        var scope = place.ScopeIn(statement);
         var bound = place.Kind switch
         {
             PlaceKind.Check => ExpressionBinder.BindCondition(syntax, scope, "CHECK"),
             PlaceKind.IndexPredicate => ExpressionBinder.BindCondition(syntax, scope, "WHERE"),
+            PlaceKind.Condition => ExpressionBinder.BindCondition(syntax, scope, "WHEN"),
             _ => ExpressionBinder.Bind(syntax, scope),
         };
         if (bound.Contains(static node => node is Subquery))
@@ -92,19 +89,12 @@ internal static class SchemaExpressions
         return ResultNames.Of(Parse(text), statement) is var name && name == ResultNames.Unnamed ? "expr" : name;
     }
 
-    /// <summary>Returns the scope of an expression on one row. The id of each column is its position.</summary>
-    public static Scope ScopeOfRow(string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
-    {
-        var scope = Scope.Outermost(statement);
-        var values = columns.Select(column =>
-            new NamedValue(column.Name, new ColumnRef(scope.AddColumn(column.Name, column.Type).Id, column.Type)));
-        return scope with { Relations = [new(QualifiedNames.LocalOf(table), [.. values]) { Schema = QualifiedNames.SchemaOf(table) }] };
-    }
-
     private static Expression Complete(Expression bound, ExpressionPlace place, BindingContext statement, int offset)
     {
         if (place.IsOfIndex)
         {
+            if (bound.Contains(RecordForms.IsWholeRow))
+                throw SqlException.Unsupported("the whole row of a table in an index");
             bound = InlinedFunction.ExpandInIndex(bound, statement);
             IndexExpressionRules.Check(bound, place.Kind == PlaceKind.IndexPredicate, offset);
         }

@@ -46,8 +46,11 @@ internal static class SequenceBinder
         var changed = calls.Where(call => call.Field is null).Select(call => (call.Table.Name, call.Column)).ToHashSet();
         if (calls.Any(call => call.Field == SequenceField.Lastval ? changed.Count > 0
             : call.Field is not null && changed.Contains((call.Table.Name, call.Column))))
-            throw SqlException.Unsupported("a statement that both reads and changes the value of a sequence", offset);
+            throw ReadsAndChanges(offset);
     }
+
+    public static SqlException ReadsAndChanges(int? offset) =>
+        SqlException.Unsupported("a statement that both reads and changes the value of a sequence", offset);
 
     /// <summary>Binds the default of a column. A table may have been restored without its sequence.</summary>
     public static SequenceCall NextOf(ColumnDefault.NextValue next, Scope scope, int offset) =>
@@ -86,7 +89,8 @@ internal static class SequenceBinder
     private static bool IsPlain(ExpressionSyntax argument) =>
         (argument is CastSyntax cast ? cast.Operand : argument) is LiteralSyntax or ParameterSyntax;
 
-    private static SequenceCall Noted(SequenceCall call, BindingContext statement)
+    /// <summary>Notes that the statement has a call.</summary>
+    public static SequenceCall Noted(SequenceCall call, BindingContext statement)
     {
         (statement.SequenceCalls ??= []).Add(call);
         return call;
@@ -129,6 +133,8 @@ internal static class SequenceBinder
         var syntax = call.Arguments[0] is CastSyntax { Type: { Name: "regclass", IsArray: false } } cast ? cast.Operand : call.Arguments[0];
         if (BindName(call, syntax, scope) is not { } text)
             return null;
+        if (syntax is LiteralSyntax)
+            scope.Statement.NewView?.NoteRegclass(syntax.Offset);
         var (parsed, catalog) = (ParseName(text, syntax.Offset, scope), scope.Statement.Catalog!);
         var name = parsed.Name.Text;
         var schemas = catalog.Path.For(parsed.Schema?.Text);

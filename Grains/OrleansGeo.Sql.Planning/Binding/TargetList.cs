@@ -42,8 +42,12 @@ internal sealed class TargetList
     {
         if (RowBinder.TryExpand(item.Expression, scope) is { } columns)
             return columns;
+        var namesBefore = scope.Statement.NewView?.ChangingNames;
         var value = ExpressionBinder.Bind(item.Expression, scope);
-        return [new(item.Alias?.Text ?? ResultNames.Of(item.Expression, scope.Statement), value)];
+        var name = item.Alias?.Text ?? ResultNames.Of(item.Expression, scope.Statement);
+        if (item.Alias is null && name != ResultNames.Unnamed && scope.Statement.NewView?.ChangingNames > namesBefore)
+            scope.Statement.NewView.KeepName(item, name);
+        return [new(name, value)];
     }
 
     /// <summary>Returns the index of the item that a key of ORDER BY or DISTINCT ON means. A new expression becomes an item.</summary>

@@ -2,10 +2,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>
-/// Changes the quoted literals in the query of a view or the condition of a trigger, which are stored as text. The binder has given the
-/// type of each.
-/// </summary>
+/// <summary>Changes the quoted literals in the query of a view, which is stored as text. The binder has given their types.</summary>
 internal static class TypedLiterals
 {
     // With the second, each literal that depends on a setting has another value than with the first.

@@ -28,6 +28,9 @@ internal interface ISqlCatalog : ICollationCatalog
 
     /// <summary>Does the same for the table and the column that have the counter of a sequence.</summary>
     (SqlTable Table, int Column)? FindSequence(ObjectLink link) => null;
+
+    /// <summary>Returns the position of a linked column among the visible columns of its table or view, or null.</summary>
+    int? FindField(ObjectLink link) => null;
 }
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)

@@ -83,6 +83,7 @@ internal sealed class PlanPrinter
         RecursiveUnionNode union => $"Recursive union{(union.All ? " all" : "")}",
         WorkTableNode table => $"Newest rows of {table.Name}",
         CacheNode => "Cache",
+        ViewWriteNode view => $"Triggers of {view.Write.Table.Name}",
         MergeNode merge => $"Merge into {merge.Table.Name}",
         WriteNode write => $"{write switch { InsertNode => "Insert into", UpdateNode => "Update", _ => "Delete from" }} {write.Table.Name}",
         _ => throw new InvalidOperationException($"{node.GetType().Name} has no title."),

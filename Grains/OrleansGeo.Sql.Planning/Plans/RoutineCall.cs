@@ -41,6 +41,9 @@ internal sealed record RoutineCall(BoundRoutine Target, ImmutableArray<Expressio
     /// </summary>
     public bool IsSubquery { get; init; }
 
+    /// <inheritdoc cref="FunctionCall.Defaults"/>
+    public ImmutableArray<int> Defaults { get; init; } = [];
+
     public override bool HasEffects => Target.Routine.Syntax.Volatility == Volatility.Volatile;
 
     public override Volatility OwnVolatility => IsSubquery ? Volatility.Stable : Volatility.Volatile;

@@ -12,6 +12,13 @@ internal abstract record WriteNode(PlanNode Input, SqlTable Table) : UnaryNode(I
     public ImmutableArray<TriggeredWrite> Triggered { get; init; } = [];
 }
 
+/// <summary>Fires the triggers for the statement around the rows that the INSTEAD OF triggers of a view write.</summary>
+internal sealed record ViewWriteNode(PlanNode Input, TriggeredWrite Write) : UnaryNode(Input)
+{
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Input = input(Input) };
+}
+
 /// <summary>Deletes stored rows.</summary>
 /// <param name="Row">The handle of the stored row.</param>
 internal sealed record DeleteNode(PlanNode Input, SqlTable Table, Expression Row) : WriteNode(Input, Table)

@@ -7,7 +7,7 @@ internal static class FunctionTableParser
     {
         var offset = tokens.Offset;
         var functions = tokens.Accept("rows", "from") ? tokens.TakeListInParentheses(ParseListed) : [new(ParseCall(tokens), [])];
-        var table = new FunctionTableSyntax(functions, tokens.Accept("with", "ordinality"), offset);
+        var table = new FunctionTableSyntax(functions, tokens.Accept("with", "ordinality"), offset) { End = tokens.TakenEnd };
         var name = tokens.At("as") ? 1 : 0;
         if (!tokens.At("as", "(") && !(Keywords.IsName(tokens.Peek(name)) && tokens.Peek(name + 1).Is("(")
             && tokens.Peek(name + 3).Kind is TokenKind.Word or TokenKind.QuotedName))

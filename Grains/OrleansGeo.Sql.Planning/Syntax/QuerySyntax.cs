@@ -72,7 +72,11 @@ internal enum SetForm
 internal sealed record SetOperationSyntax(SetForm Form, bool IsAll, ImmutableArray<QuerySyntax> Operands, int Offset)
     : QuerySyntax(Offset);
 
-internal sealed record SelectItemSyntax(ExpressionSyntax Expression, Identifier? Alias);
+internal sealed record SelectItemSyntax(ExpressionSyntax Expression, Identifier? Alias)
+{
+    /// <summary>The index after its last character.</summary>
+    public int End { get; init; }
+}
 
 internal sealed record OrderSyntax(ExpressionSyntax Expression, bool IsDescending, bool NullsFirst);
 
@@ -116,7 +120,11 @@ internal sealed record DerivedTableSyntax(QuerySyntax Query, bool IsLateral, int
 
 /// <summary>One function, or those of ROWS FROM.</summary>
 internal sealed record FunctionTableSyntax(ImmutableArray<TableFunctionSyntax> Functions, bool HasOrdinality, int Offset)
-    : FromSyntax(Offset);
+    : FromSyntax(Offset)
+{
+    /// <summary>The index after its last character before the alias.</summary>
+    public int End { get; init; }
+}
 
 /// <summary>A function in FROM with its column definition list, which may be empty.</summary>
 internal sealed record TableFunctionSyntax(ExpressionSyntax Call, ImmutableArray<FieldDefinitionSyntax> Columns);

@@ -37,7 +37,7 @@ internal static class SelectParser
             return new(new StarSyntax([], tokens.Take().Offset), null);
         var expression = ExpressionParser.ParseBeforeLabel(tokens);
         var hasAlias = !tokens.At("as", "of", "system") && (tokens.Accept("as") || Keywords.IsBareLabel(tokens.Current));
-        return new(expression, hasAlias ? tokens.TakeLabel() : null);
+        return new(expression, hasAlias ? tokens.TakeLabel() : null) { End = tokens.TakenEnd };
     }
 
     private static ImmutableArray<ExpressionSyntax> ParseGroupBy(TokenCursor tokens)

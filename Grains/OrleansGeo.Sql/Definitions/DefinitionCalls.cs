@@ -27,6 +27,10 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
         !RowLayout.Of(table).HasCallingRules ? []
         : RowLayout.Of(table).Constraints.Calling!.Calls.Select(call => catalog.FindRoutine(call.Link)).OfType<SqlRoutine>();
 
+    /// <summary>Returns the value of a field in a row.</summary>
+    public static SqlValue FieldOf(RowField field, SqlValue row, StoreCatalog catalog) =>
+        row.IsNull ? row : RecordValue.Of(row).Values[DefinitionLinker.PositionOf(field, catalog)];
+
     private async ValueTask<SqlValue> AnswerAsync(LinkedCall call, SqlValue[] arguments)
     {
         if (++_calls % CallsBetweenChecks == 0)
@@ -39,6 +43,16 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
             return await CodeHost.CallAsync(site, DefinitionLinker.TargetOf(function, _catalog), arguments);
         }
 
+        if (call is RowField field)
+        {
+            return FieldOf(field, arguments[0], _catalog);
+        }
+
+        if (call is SequenceValue)
+        {
+            return call.Arguments.IsEmpty ? ReadCurrent((SequenceValue)call) : await SetAsync(call.Link, arguments);
+        }
+
         if (_numbers.GetValueOrDefault(call.Link) is not { Count: > 0 })
         {
             var (table, column) = DefinitionLinker.SequenceOf(call.Link, _catalog);
@@ -46,6 +60,37 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
         }
 
         return SqlValue.Int64(_numbers[call.Link].Dequeue());
+    }
+
+    private SqlValue ReadCurrent(SequenceValue call)
+    {
+        if (_numbers.Count > 0 || site.Stack.Session.Taken is not null)
+        {
+            throw SequenceBinder.ReadsAndChanges(offset: null);
+        }
+
+        (SqlTable? Table, int Column) sequence = call.IsLast ? (null, 0) : DefinitionLinker.SequenceOf(call.Link, _catalog);
+        var record = sequence.Table is null ? null : StoreCatalog.InfoOf(sequence.Table);
+        return SqlValue.Int64(CurrentValues.Find(run.Request, _catalog.View, record, sequence.Column));
+    }
+
+    private async ValueTask<SqlValue> SetAsync(ObjectLink link, SqlValue[] arguments)
+    {
+        if (arguments is not [{ IsNull: false } value, { IsNull: false } isCalled])
+        {
+            return SqlValue.Null;
+        }
+
+        // The values that were taken in advance are no longer the next ones.
+        _numbers[link] = [];
+        var (table, column) = DefinitionLinker.SequenceOf(link, _catalog);
+        await site.Thread.OnGatewayAsync(async () =>
+        {
+            StepErrors.Require(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, StoreCatalog.InfoOf(table)));
+            var sequences = new StatementSequences(run, transaction);
+            return await sequences.SetAsync(StoreCatalog.InfoOf(table), column, value.AsInt64, isCalled.IsTrue);
+        });
+        return value;
     }
 
     private async Task<long[]> TakeAsync(TableDescriptor sequence, int column)

@@ -31,7 +31,7 @@ internal sealed class DraftCalls(
             Use(after);
         }
 
-        if (error is { Code: TriggerErrors.Code })
+        if (error is { Code: TriggerErrors.Code } && StatementRestart.Of(error) is not { Large: null })
         {
             return DraftServices.Violation(error.Facts![SqlFacts.State], error.Detail);
         }

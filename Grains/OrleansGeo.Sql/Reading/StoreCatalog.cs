@@ -95,6 +95,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return record?.Spec.Columns.ElementAtOrDefault(position)?.Sequence is null ? null : (FindTable(record.Spec.Name)!, position);
     }
 
+    public int? FindField(ObjectLink link) =>
+        Objects.FindRecord(link.Record) is { } record ? TableFields.Find(Named[record.Spec.Name] = record, link.Part)?.Position : null;
+
     /// <summary>Returns the record that has the routines with a name, or null.</summary>
     public TableDescriptor? RecordOfRoutines(string schema, string name)
     {

@@ -75,8 +75,8 @@ internal static class CodeNeeds
 
     private static CalledRoutines? RoutinesOf(TableDescriptor table, SystemView view)
     {
-        var objects = ObjectGraph.Of(view, table.Database);
+        var (objects, catalog) = (ObjectGraph.Of(view, table.Database), StoreCatalog.OfNames(view, table.Database, connection: null));
         var functions = table.Spec.Triggers.Select(one => StoredTriggers.FindFunction(table, one, objects)).OfType<SqlRoutine>();
-        return CalledRoutines.Of(functions, StoreCatalog.OfNames(view, table.Database, connection: null));
+        return CalledRoutines.Of(functions.Concat(table.Spec.Triggers.SelectMany(one => StoredTriggers.CalledBy(one, catalog))), catalog);
     }
 }

@@ -14,6 +14,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     private readonly OrderedDictionary<string, ImmutableArray<RoutineSpec>> _changed = [];
     private readonly StoreCatalog _names = catalog.ForQueries();
     private (string Record, int Id, RoutinePlace Place)? _moved;
+    private Func<Expression, Expression>? _withDefaults;
 
     public void Add(RoutineStatement statement)
     {
@@ -36,7 +37,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         foreach (var (name, routines) in _changed)
         {
             plan.Add(StepOf(name, routines, "changeFunction"));
-            CloseTriggeredTables(name, routines);
+            UpdateCallers(name, routines);
         }
     }
 
@@ -60,7 +61,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         if (RecordOf(name) is { } record)
         {
-            var next = routines.IsEmpty ? null : SignatureUses.With(record.Spec, routines, catalog);
+            var next = routines.IsEmpty ? null : WithDefaults(SignatureUses.With(record.Spec, routines, catalog));
             (int, RoutinePlace)? moved = _moved is { } one && one.Record == name ? (one.Id, one.Place) : null;
             return new DefinitionStep.OnDefinition(new(record, next) { Moved = moved }, action);
         }
@@ -70,7 +71,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     }
 
     // No write asks the range of a function. So the ranges of the tables must refuse the nodes that have its former code.
-    private void CloseTriggeredTables(string name, ImmutableArray<RoutineSpec> routines)
+    private void UpdateCallers(string name, ImmutableArray<RoutineSpec> routines)
     {
         if (RecordOf(name) is not { } record)
         {
@@ -79,13 +80,12 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         var replaced = record.Spec.Routines.Where(old => routines.Any(one => one.Id == old.Id && one.Text != old.Text));
         var uses = catalog.Objects.UsesOf(record.Identity)
-            .Where(one => one.Use.User is UserKind.Trigger or UserKind.Check or UserKind.Default or UserKind.Column
-                && replaced.Any(routine => routine.Id == one.Use.Part));
-        foreach (var table in uses.Select(static one => one.User).DistinctBy(static table => table.Id))
+            .Where(one => one.Use.User is not (UserKind.Record or UserKind.Index) && replaced.Any(routine => routine.Id == one.Use.Part));
+        foreach (var user in uses.Select(static one => one.User).Where(one => one.Id != record.Id).DistinctBy(static one => one.Id))
         {
-            if (!TemporaryNames.IsTable(table.Spec.Name))
+            if (_withDefaults is not null || !(TemporaryNames.IsTable(user.Spec.Name) || user.Spec.Kind == RecordKind.Routines))
             {
-                plan.Add(new DefinitionStep.OnDefinition(new(table, table.Spec), "changeTrigger"));
+                plan.Add(new DefinitionStep.OnDefinition(new(user, WithDefaults(user.Spec)), "changeTrigger"));
             }
         }
     }
@@ -124,7 +124,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         return new(name, id.Value);
     }
 
-    // If one default has a part that no tree can store, such as currval, each call binds all of them from their texts.
+    // If one default has a part that no tree can store, each call binds all of them from their texts.
     private RoutineSyntax WithBoundDefaults(RoutineSyntax routine)
     {
         var (binder, types) = (new DefinitionBinder(catalog, context), DeclaredTypes.OfParameters(routine, _names));
@@ -157,17 +157,27 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    // The tree of a call has the defaults of the parameters as its arguments.
-    private void RefuseOtherDefaults(SqlRoutine former, RoutineSyntax next)
+    // The tree of a call has copies of the defaults of the parameters.
+    private void FollowDefaults(SqlRoutine former, RoutineSyntax next)
     {
-        var uses = catalog.Objects.UsesOf(_names.RecordOfRoutines(former.Schema, former.Syntax.Name)!.Identity);
+        var (record, binder) = (_names.RecordOfRoutines(former.Schema, former.Syntax.Name)!, new DefinitionBinder(catalog, context));
         var inputs = former.Syntax.Parameters.Where(static one => one.IsInput).Zip(next.Parameters.Where(static one => one.IsInput));
-        if (inputs.Any(static pair => pair.First.DefaultText is { } text && text != pair.Second.DefaultText)
-            && uses.Any(one => one.Use.Part == former.Id && ObjectUses.UsesInTrees(one.User).Contains(one.Use)))
+        var changed = inputs.Select(static pair => pair.First.DefaultText == pair.Second.DefaultText ? null : pair.Second).ToList();
+        if (changed.Exists(static one => one is not null))
         {
-            throw SqlException.Unsupported("another default for a parameter of a function that a check, default or generated column calls");
+            _withDefaults = tree => tree.RewriteUp(node =>
+                node is FunctionCall call && (call.Link.Record, call.Link.Part) == (record.Identity, former.Id)
+                    ? call.WithChildren([.. call.Arguments.Select((one, i) => call.Defaults.Contains(i) ? Next(one, changed[i]) : one)])
+                    : node);
         }
+
+        Expression Next(Expression copy, RoutineParameter? parameter) => parameter is null ? copy : SchemaExpressions.Assign(
+            parameter.BoundDefault ?? binder.Bind(parameter.Default!, ExpressionPlace.OfDefault(copy.Type)), copy.Type);
     }
+
+    private TableSpec WithDefaults(TableSpec user) => _withDefaults is { } change
+        ? TableExpressions.Map(user, one => one.Tree is { NeedsSql: true } ? one.With(change(one.Bind(user)), user, storesTree: true) : one)
+        : user;
 
     private void Move(SqlRoutine routine, string schema, RoutineSyntax next)
     {
@@ -176,13 +186,12 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
             throw Exists(next);
         }
 
-        // The query of a view may use the name of a function as that of a column, and it has one name for all overloads.
         var (name, comment) = (StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name), CommentOf(routine));
-        var views = catalog.Objects.UsesOf(RecordOf(name)!.Identity).Where(static one => one.User.Spec.Kind == RecordKind.View)
-            .Where(static one => one.Use.User != UserKind.Trigger).GroupBy(static one => one.User.Id, static one => one.Use.Part);
-        if (views.Any(ids => ids.Contains(routine.Id) && (next.Name != routine.Syntax.Name || ids.Any(id => id != routine.Id))))
+        var views = catalog.Objects.UsesOf(RecordOf(name)!.Identity)
+            .Where(one => one is { User.Spec.View: not null, Use.User: UserKind.Record } && one.Use.Part == routine.Id);
+        foreach (var (view, _) in views)
         {
-            throw SqlException.Unsupported("another name for a function that a view calls");
+            plan.Add(new DefinitionStep.OnDefinition(new(view, ViewQuery.BeforeRenameOfFunction(view, catalog, context)), "changeView"));
         }
 
         _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);
@@ -203,7 +212,6 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
             }
 
             RoutineRules.CheckReplacement(former.Syntax, routine);
-            RefuseOtherDefaults(former, routine);
         }
 
         if (routine.Aggregate is null && catalog.Connection?.Settings.GetValueOrDefault("check_function_bodies") != "off")
@@ -212,7 +220,12 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
             plan.Notices.AddRange(notices.Union(new CodeWarnings(catalog, context).OfRoutine(schema, tested), StringComparer.Ordinal));
         }
 
-        Put(schema, WithBoundDefaults(routine), former?.Id, CommentOf(former));
+        routine = WithBoundDefaults(routine);
+        Put(schema, routine, former?.Id, CommentOf(former));
+        if (former is not null)
+        {
+            FollowDefaults(former, routine);
+        }
     }
 
     private void Drop(DropRoutineStatement drop)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
@@ -111,6 +112,13 @@ internal static class StatementRunner
         if (request.Part.Cursor is not null && (plan.ChangesSequences || (plan.Queries[0].Needs & ChangesSession) != StatementNeeds.None))
         {
             throw SqlException.Unsupported("a cursor that changes a sequence, a setting or an advisory lock", request.Part.Offset);
+        }
+
+        // The parser does not see the clause in a view.
+        if (request.Part.Cursor is not null && plan.Queries[0].Plan.Descendants()
+            .Any(static node => node is LockNode { Locking: RowLocking.SkipLocked }))
+        {
+            throw SqlException.Unsupported("SKIP LOCKED in a cursor", request.Part.Offset);
         }
 
         StepErrors.Require(request.RefusalOf(plan));

@@ -22,12 +22,12 @@ internal sealed class CatalogCollations
 
     private readonly Dictionary<CollationSpec, CatalogCollation> _own = [];
 
-    /// <summary>Lists also the collations that only columns have, such as those of a table that has come back after a drop.</summary>
+    /// <summary>Lists also the collations that only their users have, such as a table that has come back after a drop.</summary>
     public CatalogCollations(ImmutableArray<CollationSpec> defined, DatabaseObjects objects)
     {
         var (oids, own) = (new ObjectOids(), new List<CatalogCollation>());
-        var used = objects.Tables.SelectMany(static table => table.Spec.Columns.Select(DatabaseCollations.Of)
-            .OfType<CollationSpec>().Select(spec => (Spec: spec, table.Schema)));
+        var used = objects.Records.SelectMany(static record =>
+            ObjectUses.CollationsIn(record).Select(one => (Spec: one.Collation, Schema: QualifiedNames.SchemaOf(record.Spec.Name))));
         foreach (var (spec, other) in defined.Select(static spec => (Spec: spec, spec.Schema)).UnionBy(used, static one => one.Spec))
         {
             var schema = objects.SchemaOids.ContainsKey(spec.Schema) ? spec.Schema : other;

@@ -97,16 +97,17 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
             : null);
 
     /// <summary>Returns a printer that leaves out the schemas on the search path.</summary>
-    public DefinitionPrinter PrinterOf(Func<int, string> nameOfColumn, bool isPretty) =>
+    public DefinitionPrinter PrinterOf(Func<int, string> nameOfColumn, bool isPretty, Func<int, string>? nameOfRow = null) =>
         new(nameOfColumn, isPretty ? PrintStyle.Pretty : PrintStyle.Full)
         {
+            NameOfRow = nameOfRow ?? nameOfColumn,
             NameOfType = type => NameOfType(TypeNames.DeclaredOid(type)) ?? type.QualifiedName,
             NameOfObject = link => NameOf(link) ?? DefinitionPrinter.QualifiedNameOf(link.Name),
         };
 
     /// <summary>Does the same for the columns of a table.</summary>
-    public DefinitionPrinter PrinterOf(TableSpec table, bool isPretty) =>
-        PrinterOf(position => Identifiers.Quote(table.Columns[position].Name), isPretty);
+    public DefinitionPrinter PrinterOf(TableSpec table, bool isPretty) => PrinterOf(
+        position => Identifiers.Quote(table.Columns[position].Name), isPretty, _ => Identifiers.Quote(QualifiedNames.LocalOf(table.Name)));
 
     public string? DescribeIndex(long oid, long column, bool isPretty) =>
         Objects.RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null
@@ -169,6 +170,7 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private string? NameOf(ObjectLink link) => link is { Kind: LinkKind.Sequence, Part: 0 } ? NameOfRelation(ObjectOids.Of(link.Record))
         : link.Kind == LinkKind.Sequence ? NameOfRelation(Objects.SerialOf(link.Record, link.Part)?.Oid ?? 0)
+        : link.Kind == LinkKind.Column ? Identifiers.Quote(TableFields.Find(Objects.Graph.FindRecord(link.Record), link.Part)!.Value.Name)
         : Path.Listed.Contains(QualifiedNames.SchemaOf(link.Name)) ? Identifiers.Quote(QualifiedNames.LocalOf(link.Name))
         : null;
 }

@@ -1,5 +1,3 @@
-using OrleansGeo.Sql.Planning.Binding;
-
 namespace OrleansGeo.Sql;
 
 /// <summary>A trigger as the system tables show it.</summary>
@@ -10,11 +8,12 @@ internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableDesc
     public CatalogAddress Address => new(TableOid, Oid);
 
     /// <summary>The bits of <c>tgtype</c>.</summary>
-    public int Type => (Spec.IsForRows ? 1 : 0) + (Table is CatalogView ? 64 : Spec.IsBefore ? 2 : 0)
+    public int Type => (Spec.IsForRows ? 1 : 0) + (Table is CatalogView && Spec.IsForRows ? 64 : Spec.IsBefore ? 2 : 0)
         + Spec.Events.Sum(static kind => 1 << (int)kind);
 
     /// <summary>The columns of UPDATE OF.</summary>
-    public IEnumerable<CatalogColumn> Columns => Spec.ColumnIds.Select(id => ((CatalogTable)Table).ColumnWithId(id));
+    public IEnumerable<CatalogColumn> Columns =>
+        Spec.ColumnIds.Select(id => (Table as CatalogTable)?.ColumnWithId(id) ?? Table.Columns[id - 1]);
 
     public string Timing => StoredTriggers.TimingOf(Info, Spec);
 
@@ -22,7 +21,7 @@ internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableDesc
     public static IEnumerable<CatalogTrigger> Of(CatalogRelation table, TableDescriptor info, ObjectOids oids) =>
         info.Spec.Triggers.Select(trigger => new CatalogTrigger(oids.Take(info, $"trigger {trigger.Id}"), table, info, trigger));
 
-    /// <summary>It depends only on its table and on its function.</summary>
+    /// <summary>The function is its first dependency that is not a table.</summary>
     public long OidOfFunction(DatabaseObjects objects) => objects.Dependencies.ByDependent[Oid]
         .FirstOrDefault(one => one.Dependent == Address && one.Referenced.Table != CatalogDependencies.Classes)?.Referenced.Oid ?? 0;
 
@@ -41,26 +40,17 @@ internal sealed record CatalogTrigger(long Oid, CatalogRelation Table, TableDesc
         static string Referencing(string kind, string? name) => name is null ? "" : $" {kind} TABLE AS {Identifiers.Quote(name)}";
     }
 
-    /// <summary>Returns null if it has no condition. A dump gets the condition as it was written.</summary>
+    /// <summary>Returns null if it has no condition.</summary>
     public string? DescribeCondition(CatalogSnapshot catalog, bool isPretty)
     {
-        if (Spec.Condition is not { } stored)
+        if (TriggerConditions.Bind(Spec, Info) is not { } bound)
         {
             return null;
         }
 
-        var (written, columns) = (StoredTriggers.TextOf(stored, Info), Info.Spec.Columns);
-        if (catalog.IsForDump)
-        {
-            var (table, context) = (StoredTriggers.Describe(Info), new EvaluationContext());
-            return TypedLiterals.FixTimes(written, context, () => TriggerCondition.Bind(SchemaExpressions.Parse(written), table, context));
-        }
-
-        // The condition has all columns twice: those of OLD, and those of NEW. The printer would list the columns of a whole row.
-        var bound = StoredTriggers.Bind(stored, Info);
-        string NameOf(int id) => $"{(id < columns.Length ? "old" : "new")}.{Identifiers.Quote(columns[id % columns.Length].Name)}";
-        return bound.Contains(static node => node.Type.HasRecords) ? catalog.WithTypesOnPath(written)
-            : catalog.PrinterOf(NameOf, isPretty).Print(bound);
+        var place = TriggerConditions.PlaceIn(Info.Spec);
+        var text = catalog.PrinterOf(place.NameOfColumn, isPretty, place.NameOfRow).Print(bound);
+        return catalog.IsForDump ? DumpCatalog.Qualified(text, catalog.Objects.ExtensionSchema) : text;
     }
 
     public string DescribeCall(CatalogSnapshot catalog)

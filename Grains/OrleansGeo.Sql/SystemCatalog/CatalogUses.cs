@@ -16,10 +16,13 @@ internal sealed class CatalogUses(DatabaseObjects objects)
         where ObjectUses.IndexesWith(user, use).Contains(index.Spec)
         select (CatalogAddress?)new CatalogAddress(CatalogDependencies.Classes, index.Oid);
 
-    private CatalogAddress? AddressOfNeeded(TableDescriptor needed, ObjectUse use) =>
-        ObjectUses.IsOfSerial(use, needed) && objects.SerialOf(use.Record, use.Part) is { } serial
-            ? new CatalogAddress(CatalogDependencies.Classes, serial.Oid)
-            : AddressOf(needed, use.Part);
+    private CatalogAddress? AddressOfNeeded(TableDescriptor needed, ObjectUse use) => use switch
+    {
+        { IsOfSerial: true } when objects.SerialOf(use.Record, use.Part) is { } serial => new(CatalogDependencies.Classes, serial.Oid),
+        { Index: { } name } when TableOf(needed).Indexes.FirstOrDefault(one => one.Name == name) is { } index =>
+            new(CatalogDependencies.Classes, index.Oid),
+        _ => AddressOf(needed, use.Part),
+    };
 
     private CatalogAddress? AddressOfUser(TableDescriptor user, ObjectUse use) => use.User switch
     {

@@ -50,8 +50,10 @@ internal sealed class CatalogView(TableDescriptor info, Func<StoreCatalog> newCa
     public override bool IsWritableAt(long column) =>
         _bound.Value.Positions is { } positions && column > 0 && column <= positions.Length && positions[(int)column - 1] >= 0;
 
+    public bool HasInsteadOf(TriggerEvent kind) => info.Spec.Triggers.Any(one => one.IsForRows && one.IsFiredBy(kind));
+
     /// <summary>True if its own triggers make a kind of change, or those of a view through which it writes.</summary>
-    public bool IsWrittenByTriggers(TriggerEvent kind) => info.HasTriggersFor(kind)
+    public bool IsWrittenByTriggers(TriggerEvent kind) => HasInsteadOf(kind)
         || (_bound.Value.Types is not null && newCatalog() is var catalog
             && WritableView.TryOpen(catalog.FindTable(info.Spec.Name)!, catalog, kind) is { Table.View: not null });
 

@@ -43,7 +43,7 @@ internal static class DefinitionTexts
 
     /// <summary>
     /// Returns the text of an expression. A dump has it as it was written, unless that depends on the settings of its reader or may have an
-    /// earlier name of a sequence.
+    /// earlier name of a sequence or table.
     /// </summary>
     public static string Of(TableExpression expression, Expression bound, DefinitionPrinter printer, CatalogSnapshot catalog)
     {
@@ -52,7 +52,8 @@ internal static class DefinitionTexts
             return printer.Print(bound);
         }
 
-        var isWritten = expression is { Text.Length: > 0, Tree: null or { Links.IsEmpty: true } } && !bound.HasTimeConstant();
+        var isWritten = expression is { Text.Length: > 0, Tree: null or { Links.IsEmpty: true } } && !bound.HasTimeConstant()
+            && !bound.Contains(RecordForms.IsWholeRow);
         return DumpCatalog.Qualified(isWritten ? expression.Text : printer.Print(bound), catalog.Objects.ExtensionSchema);
     }
 

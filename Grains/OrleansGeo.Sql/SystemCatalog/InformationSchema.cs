@@ -70,7 +70,7 @@ internal static class InformationSchema
             .Of(static catalog => catalog.Objects.Relations.Where(static one => one.Kind == RelationKind.View));
 
     private static string HasTrigger(CatalogRelation view, TriggerEvent kind) =>
-        YesOrNo(view is CatalogView own && own.Info.HasTriggersFor(kind));
+        YesOrNo(view is CatalogView own && own.HasInsteadOf(kind));
 
     private static IEnumerable<CatalogRelation> TablesOf(IEnumerable<CatalogRelation> relations) =>
         relations.Where(static one => one.Kind is RelationKind.Table or RelationKind.View);

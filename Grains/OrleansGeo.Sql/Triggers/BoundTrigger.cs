@@ -9,7 +9,6 @@ internal sealed class BoundTrigger
 {
     private readonly TableEvent _change;
     private readonly SqlRoutine _function;
-    private readonly Evaluator? _condition;
     private readonly int[] _shown;
     private readonly RecordShape _shape;
     private readonly Dictionary<string, Constant> _facts;
@@ -17,7 +16,7 @@ internal sealed class BoundTrigger
     public BoundTrigger(TableEvent change, SqlTable table, TriggerSpec spec, ObjectGraph objects)
     {
         (_change, Spec, _function) = (change, spec, StoredTriggers.FunctionOf(change.Table, spec, objects));
-        _condition = spec.Condition is { } text ? ExpressionCompiler.Compile(StoredTriggers.Bind(text, change.Table), id => id) : null;
+        Condition = TriggerConditions.Bind(spec, change.Table);
         _shown = [.. Enumerable.Range(0, table.Columns.Length).Where(position => !table.Columns[position].IsHidden)];
         _shape = new([.. _shown.Select(at => new RecordField(table.Columns[at].Name, table.Columns[at].Type))], table.LocalName);
         var arguments = spec.Arguments.IsEmpty ? default : SqlValue.Array([.. spec.Arguments.Select(SqlValue.Text)], lowerBound: 0);
@@ -40,9 +39,8 @@ internal sealed class BoundTrigger
 
     public TableEvent Change => _change;
 
-    /// <summary>Tests its condition, which names no row that the change lacks.</summary>
-    public bool Accepts(SqlValue[]? old, SqlValue[]? next, EvaluationContext context) =>
-        _condition is null || _condition([.. old ?? next ?? [], .. next ?? []], context).IsTrue;
+    /// <summary>Null if it has none. It names no row that the change lacks.</summary>
+    public Expression? Condition { get; }
 
     public BoundRoutine CallFor(SqlValue[]? old, SqlValue[]? next) => new(_function, [], SqlType.Record)
     {

@@ -1,6 +1,5 @@
 using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
-using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -18,7 +17,8 @@ internal sealed class NewTrigger
     {
         (_draft, _table, _create) = (draft, draft.Catalog.InfoOf(draft.Spec.Name), create);
         TriggerRules.Check(create, isOnView: _table.Spec.View is not null);
-        var condition = create.Condition is null ? null : Store(create.Condition);
+        var binder = new DefinitionBinder(draft.Catalog, draft.Context);
+        var condition = create.Condition is null ? null : binder.Bind(create.Condition, TriggerConditions.PlaceIn(_table.Spec));
         var routine = RoutineLookup.Find(new("function", create.Function, []), draft.Catalog.ForQueries());
         if (routine.Syntax.Result is not { IsTrigger: true })
         {
@@ -32,9 +32,10 @@ internal sealed class NewTrigger
         }
 
         Function = draft.Catalog.InfoOf(StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name));
-        Spec = new(
-            id, create.Name.Text, create.IsBefore, create.IsForRows, create.Events, columns, condition, create.Arguments, IsDisabled: false,
-            TransitionOf(isNew: false), TransitionOf(isNew: true));
+        var spec = new TriggerSpec(
+            id, create.Name.Text, create.IsBefore, create.IsForRows, create.Events, columns, Condition: null, create.Arguments,
+            IsDisabled: false, TransitionOf(isNew: false), TransitionOf(isNew: true));
+        Spec = condition is null ? spec : WithCondition(spec, condition, binder.StoresTrees);
         Uses =
         [
             new(Function.Identity, routine.Id, UserKind.Trigger, id),
@@ -56,48 +57,32 @@ internal sealed class NewTrigger
 
     private int Use(Identifier column)
     {
+        // No column of a view can be dropped.
+        if (_table.Spec.View is not null)
+        {
+            return StoredTriggers.IdOf(_table, ViewPlanner.PositionOf(_table, column));
+        }
+
         var id = _table.ColumnIds[_table.IndexOf(_draft.ColumnOf(column).Name)];
         _usedColumns.Add(id);
         return id;
     }
 
-    private Expression Bind(ExpressionSyntax condition, EvaluationContext context) =>
-        TriggerCondition.Bind(condition, StoredTriggers.Describe(_table), context);
-
-    private string Store(WrittenExpression written)
+    private TriggerSpec WithCondition(TriggerSpec trigger, Expression bound, bool storesTree)
     {
-        var (offset, context) = (written.Syntax.Offset, _draft.Context);
-        SchemaExpressions.RefuseSubqueries(written.Text, "trigger WHEN condition", offset);
-        var text = TypeMentions.Replace(written.Text, (schema, name) => QualifiedNameOf(schema, name, offset));
-        var bound = Bind(text == written.Text ? written.Syntax : SchemaExpressions.Parse(text), context);
-        if (bound.Contains(static node => node is WaitingCall))
+        var offset = _create.Condition!.Syntax.Offset;
+        if (bound.Contains(static node => node is LinkedCall { Link.Kind: LinkKind.Sequence }))
         {
-            throw SqlException.Unsupported("this function in the condition of a trigger", offset);
+            throw SqlException.Unsupported("a sequence in the condition of a trigger, other than in a function that it calls,", offset);
         }
 
-        if (bound.FindColumns().Select(column => MistakeOf(column.Column)).FirstOrDefault(static one => one is not null) is { } mistake)
+        if (bound.ColumnIds().Select(MistakeOf).FirstOrDefault(static one => one is not null) is { } mistake)
         {
             throw Invalid($"the condition of {mistake}", offset);
         }
 
-        var stored = TypedLiterals.FixTimes(text, context, () => Bind(SchemaExpressions.Parse(text), context));
-        return TriggerCondition.ReplaceColumns(stored, name => $"${Use(new(name.Text, IsQuoted: true, offset))}");
-    }
-
-    // The text is bound again without a search path, so it can name only the enums of its columns, with their schemas.
-    private string? QualifiedNameOf(string? schema, string name, int offset)
-    {
-        if ((schema is null && TypeNames.IsBuiltIn(name)) || TypeResolution.In(_draft.Catalog)(schema, name) is not { } type)
-        {
-            return null;
-        }
-
-        if (!_table.Spec.Columns.Any(column => type.Definition!.Equals(RowLayout.TypeOf(column).Sql.Definition)))
-        {
-            throw SqlException.Unsupported($"in a trigger, a cast to {type}, which is not the enum of one of its columns,", offset);
-        }
-
-        return type.QualifiedName;
+        _usedColumns.UnionWith(bound.NamedColumnIds().Select(id => _table.ColumnIds[id % _table.ColumnIds.Length]));
+        return TriggerConditions.With(trigger, bound, _table, storesTree);
     }
 
     // Returns null if the condition may read a column.

@@ -38,6 +38,7 @@ internal static class ReachedTriggers
             foreach (var trigger in change.Table.Spec.Triggers.Where(one => one.IsFiredBy(change.Kind)))
             {
                 functions.Add(StoredTriggers.FunctionOf(change.Table, trigger, ObjectGraph.Of(catalog.View, change.Table.Database)));
+                functions.AddRange(StoredTriggers.CalledBy(trigger, catalog));
                 precedeRows &= trigger is { IsBefore: true, IsForRows: true } && change.Table.Spec.View is null;
                 followActions |= change.IsOfAction;
             }

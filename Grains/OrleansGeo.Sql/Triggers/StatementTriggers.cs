@@ -21,7 +21,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
 
     // In PostgreSQL too, no table is truncated before the last of these triggers.
     public ValueTask BeginAsync(TriggeredWrite write, PendingChanges changes) =>
-        _queue.BeginAsync(ChangeOf(write), function => calls.CallAsync(function, [], query.Truncates ? null : changes));
+        _queue.BeginAsync(ChangeOf(write), CallerFor(query.Truncates ? null : changes));
 
     public async ValueTask<SqlValue> CallAsync(TriggerCall call, SqlValue[] arguments, PendingChanges changes)
     {
@@ -30,7 +30,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
         var next = change.Kind == TriggerEvent.Delete ? null : arguments[^width..];
         if (!call.IsBefore)
         {
-            _queue.NoteRow(change, old, next, changes.Count - 1);
+            await _queue.NoteRowAsync(change, old, next, changes.Count - 1, CallerFor(changes));
             return SqlValue.True;
         }
 
@@ -38,7 +38,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
         if (old is null || !changes.IsChanged(call.Write.Table, handle))
         {
             RequireUnchanged(change.Table, handle);
-            if (!await _queue.FireBeforeAsync(change, old, next, function => calls.CallAsync(function, [], changes, query.WritesOnce)))
+            if (!await _queue.FireBeforeAsync(change, old, next, CallerFor(changes, query.WritesOnce)))
             {
                 return SqlValue.Null;
             }
@@ -49,7 +49,8 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
         return SqlValue.Array(next ?? []);
     }
 
-    public void End(TriggeredWrite write, PendingChanges changes) => _queue.NoteEnd(ChangeOf(write), changes.Count - 1);
+    public ValueTask EndAsync(TriggeredWrite write, PendingChanges changes) =>
+        _queue.NoteEndAsync(ChangeOf(write), changes.Count - 1, CallerFor(query.Truncates ? null : changes));
 
     /// <summary>Enforces the foreign keys, and fires the AFTER triggers. Call it when the transaction has all changes.</summary>
     public async ValueTask FinishAsync(TransactionAccess transaction)
@@ -62,10 +63,13 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
         }
 
         calls.AllowsOwnTables = true;
-        await _queue.FireAfterAsync(function => CodeHost.CallAsync(calls, function, []));
+        await _queue.FireAfterAsync((function, arguments) => CodeHost.CallAsync(calls, function, arguments));
     }
 
     public void Dispose() => _queue.Dispose();
+
+    private TriggerCaller CallerFor(PendingChanges? changes, bool mayWriteTable = false) =>
+        (function, arguments) => calls.CallAsync(function, arguments, changes, mayWriteTable);
 
     private void RequireUnchanged(TableDescriptor table, SqlValue handle)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
@@ -11,7 +10,7 @@ internal static class StoredTriggers
     public static string WordOf(TriggerEvent kind) => $"{kind}".ToUpperInvariant();
 
     public static string TimingOf(TableDescriptor table, TriggerSpec trigger) =>
-        table.Spec.View is not null ? "INSTEAD OF" : trigger.IsBefore ? "BEFORE" : "AFTER";
+        table.Spec.View is not null && trigger.IsForRows ? "INSTEAD OF" : trigger.IsBefore ? "BEFORE" : "AFTER";
 
     public static string LevelOf(TriggerSpec trigger) => trigger.IsForRows ? "ROW" : "STATEMENT";
 
@@ -25,7 +24,10 @@ internal static class StoredTriggers
     /// <summary>Returns the triggers that a change fires if their conditions hold, in their order.</summary>
     public static IEnumerable<TriggerSpec> FiredBy(TableEvent change) => change.Table.Spec.Triggers.Where(one => one.IsFiredBy(change.Kind)
         && (change.Kind != TriggerEvent.Update || one.ColumnIds.IsEmpty
-            || ColumnsOf(change).Any(position => one.ColumnIds.Contains(change.Table.ColumnIds[position]))));
+            || ColumnsOf(change).Any(position => one.ColumnIds.Contains(IdOf(change.Table, position)))));
+
+    /// <summary>Returns the id of a column of a table or view.</summary>
+    public static int IdOf(TableDescriptor table, int position) => table.Spec.View is null ? table.ColumnIds[position] : position + 1;
 
     /// <summary>Returns the columns that an update names, and the generated ones that it computes again.</summary>
     public static IEnumerable<int> ColumnsOf(TableEvent update) => RowLayout.Of(update.Table).Constraints.Generated is { } generated
@@ -53,24 +55,16 @@ internal static class StoredTriggers
         return StoredRoutines.In(objects.FindRecord(use.Record)?.Spec).FirstOrDefault(one => one.Id == use.Part);
     }
 
+    /// <summary>Returns the functions that the condition of a trigger calls.</summary>
+    public static IEnumerable<SqlRoutine> CalledBy(TriggerSpec trigger, StoreCatalog catalog) =>
+        (trigger.Tree?.Links ?? []).Select(TableExpression.LinkOf).Where(static link => link.Kind == LinkKind.Function)
+            .Select(catalog.FindRoutine).OfType<SqlRoutine>();
+
     /// <summary>Returns the columns of a table as its triggers see them.</summary>
-    public static SqlTable Describe(TableDescriptor table)
-    {
-        var columns = table.Spec.Columns.Select(static one =>
-            new SqlColumn(one.Name, RowLayout.TypeOf(one).WithDomain, IsNullable: true) { IsHidden = one.Hidden });
-        return new(table.Spec.Name, [.. columns], [], []);
-    }
+    public static SqlTable Describe(TableDescriptor table) =>
+        new(table.Spec.Name, TableExpression.ColumnsOf(table.Spec, PlaceKind.Condition), [], []);
 
     /// <summary>True for a column that gets its value only after the BEFORE triggers.</summary>
     public static bool IsComputed(TableDescriptor table, int position) => RowLayout.Of(table) is var layout
         && (layout.IsGenerated(position) || (layout.Regions is { IsComputed: true } regions && regions.Position == position));
-
-    /// <summary>Returns a stored condition with the present names of its columns.</summary>
-    public static string TextOf(string condition, TableDescriptor table) => TriggerCondition.ReplaceColumns(
-        condition,
-        id => Identifiers.Quote(table.Spec.Columns[table.ColumnIds.IndexOf(int.Parse(id.Text, CultureInfo.InvariantCulture))].Name));
-
-    /// <inheritdoc cref="TriggerCondition.Bind"/>
-    public static Expression Bind(string condition, TableDescriptor table) =>
-        TriggerCondition.Bind(SchemaExpressions.Parse(TextOf(condition, table)), Describe(table), new());
 }

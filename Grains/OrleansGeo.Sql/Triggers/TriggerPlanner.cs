@@ -27,16 +27,13 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
             ForeignKeySteps.SetTriggers(steps, set.IsDisabled);
         }
 
-        ImmutableArray<TriggerSpec> next =
-            [.. table.Triggers.Select(one => (named ?? one).Id == one.Id ? one with { IsDisabled = set.IsDisabled } : one)];
-        if (!next.SequenceEqual(table.Triggers))
-        {
-            // One step has all such actions. It comes first, because it requires that its table is as planned.
-            steps.Table.Spec = table with { Triggers = next };
-            steps.Plan.Steps.RemoveAll(step => step is DefinitionStep.OnDefinition { Action: "changeTrigger" });
-            steps.Plan.Steps.Insert(0, StepOf(steps.Before, steps.Before.Spec with { Triggers = next }, "changeTrigger"));
-        }
+        Change(steps, one => (named ?? one).Id == one.Id ? one with { IsDisabled = set.IsDisabled } : one);
     }
+
+    /// <summary>Gives a tree to each condition that has only a text and needs some column to have its enum.</summary>
+    public static void BindTexts(TableSteps steps) => Change(steps, one =>
+        one.Tree is null && TriggerConditions.Bind(one, steps.Before) is { } bound && bound.Contains(HasEnum)
+        && TriggerConditions.With(one, bound, steps.Before, storesTree: true) is { Tree.Links.IsEmpty: false } next ? next : one);
 
     public void Add(TriggerStatement statement)
     {
@@ -69,6 +66,21 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
             default:
                 plan.Add(StepOf(table, ObjectUses.Without(table.Spec, UserKind.Trigger, former.Id), "dropTrigger"));
                 break;
+        }
+    }
+
+    private static bool HasEnum(Expression node) => node.Type.Definition is not null;
+
+    private static void Change(TableSteps steps, Func<TriggerSpec, TriggerSpec> change)
+    {
+        var table = steps.Table.Spec;
+        var next = ImmutableArray.CreateRange(table.Triggers, change);
+        if (!next.SequenceEqual(table.Triggers))
+        {
+            // One step has all such actions. It comes first, because it requires that its table is as planned.
+            steps.Table.Spec = table with { Triggers = next };
+            steps.Plan.Steps.RemoveAll(step => step is DefinitionStep.OnDefinition { Action: "changeTrigger" });
+            steps.Plan.Steps.Insert(0, StepOf(steps.Before, steps.Before.Spec with { Triggers = next }, "changeTrigger"));
         }
     }
 

@@ -1,11 +1,12 @@
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Calls the function of a trigger.</summary>
-internal delegate ValueTask<SqlValue> TriggerCaller(BoundRoutine function);
+/// <summary>Calls the function of a trigger, or a function in its condition.</summary>
+internal delegate ValueTask<SqlValue> TriggerCaller(BoundRoutine function, SqlValue[] arguments);
 
 /// <summary>
 /// Decides which triggers one statement or request fires, and in which order. It runs beside the gateway's thread. A row has its columns by
@@ -21,6 +22,8 @@ internal sealed class TriggerQueue(CallStack stack, EvaluationContext context) :
     private readonly List<(TableEvent Change, BoundTrigger[] Triggers)> _bound = [];
     private readonly Dictionary<(long Table, TriggerEvent Kind), Round> _rounds = [];
     private readonly List<(BoundTrigger Trigger, SqlValue[]? Old, SqlValue[]? Next, int Position, Round Round)> _waiting = [];
+    private TreeEvaluation? _conditions;
+    private (TriggerCaller Call, string Database) _tested;
     private long _bytes;
     private int _fired;
 
@@ -40,18 +43,26 @@ internal sealed class TriggerQueue(CallStack stack, EvaluationContext context) :
         var round = RoundOf(change);
         var triggers = round.HasBegun ? [] : Find(change, isBefore: true, isForRows: false);
         round.HasBegun = true;
-        foreach (var trigger in triggers.Where(one => one.Accepts(old: null, next: null, context)))
+        foreach (var trigger in triggers)
         {
-            await call(trigger.CallFor(old: null, next: null));
+            if (await AcceptsAsync(trigger, old: null, next: null, call))
+            {
+                await call(trigger.CallFor(old: null, next: null), []);
+            }
         }
     }
 
     /// <summary>Fires the triggers that precede the change of a row, and may assign to the new one. Returns false to skip it.</summary>
     public async ValueTask<bool> FireBeforeAsync(TableEvent change, SqlValue[]? old, SqlValue[]? next, TriggerCaller call)
     {
-        foreach (var trigger in Find(change, isBefore: true, isForRows: true).Where(one => one.Accepts(old, next, context)))
+        foreach (var trigger in Find(change, isBefore: true, isForRows: true))
         {
-            var returned = await call(trigger.CallFor(old, next));
+            if (!await AcceptsAsync(trigger, old, next, call))
+            {
+                continue;
+            }
+
+            var returned = await call(trigger.CallFor(old, next), []);
             if (returned.IsNull)
             {
                 return false;
@@ -64,7 +75,7 @@ internal sealed class TriggerQueue(CallStack stack, EvaluationContext context) :
     }
 
     /// <inheritdoc cref="ITriggerRun.NoteRowAsync"/>
-    public void NoteRow(TableEvent change, SqlValue[]? old, SqlValue[]? next, int position)
+    public async ValueTask NoteRowAsync(TableEvent change, SqlValue[]? old, SqlValue[]? next, int position, TriggerCaller call)
     {
         var (round, bytes) = (RoundOf(change), MemoryBudget.BytesOf(old ?? []) + MemoryBudget.BytesOf(next ?? []));
         if (Array.Exists(Find(change), static one => one.Spec.HasTransitionTables()))
@@ -73,21 +84,27 @@ internal sealed class TriggerQueue(CallStack stack, EvaluationContext context) :
             round.Rows.Add((old, next));
         }
 
-        foreach (var trigger in Find(change, isBefore: false, isForRows: true).Where(one => one.Accepts(old, next, context)))
+        foreach (var trigger in Find(change, isBefore: false, isForRows: true))
         {
-            Reserve(bytes);
-            _waiting.Add((trigger, old, next, position, round));
+            if (await AcceptsAsync(trigger, old, next, call))
+            {
+                Reserve(bytes);
+                _waiting.Add((trigger, old, next, position, round));
+            }
         }
     }
 
     /// <inheritdoc cref="ITriggerRun.NoteEndAsync"/>
-    public void NoteEnd(TableEvent change, int position)
+    public async ValueTask NoteEndAsync(TableEvent change, int position, TriggerCaller call)
     {
         var round = RoundOf(change);
         round.End = _waiting.Count;
-        foreach (var trigger in Find(change, isBefore: false, isForRows: false).Where(one => one.Accepts(old: null, next: null, context)))
+        foreach (var trigger in Find(change, isBefore: false, isForRows: false))
         {
-            _waiting.Add((trigger, null, null, position, round));
+            if (await AcceptsAsync(trigger, old: null, next: null, call))
+            {
+                _waiting.Add((trigger, null, null, position, round));
+            }
         }
     }
 
@@ -102,7 +119,7 @@ internal sealed class TriggerQueue(CallStack stack, EvaluationContext context) :
         {
             var (trigger, old, next, _, round) = _waiting[_fired];
             if ((trigger.Spec.IsForRows || _fired >= round.End)
-                && await call(trigger.CallFor(old, next) with { Transitions = round.ShowTo(trigger) }) is { IsNull: false } returned
+                && await call(trigger.CallFor(old, next) with { Transitions = round.ShowTo(trigger) }, []) is { IsNull: false } returned
                 && trigger.Spec.IsForRows)
             {
                 trigger.Take(returned, next: null, context);
@@ -111,6 +128,24 @@ internal sealed class TriggerQueue(CallStack stack, EvaluationContext context) :
     }
 
     public void Dispose() => Reserve(-_bytes);
+
+    private async ValueTask<bool> AcceptsAsync(BoundTrigger trigger, SqlValue[]? old, SqlValue[]? next, TriggerCaller call)
+    {
+        if (trigger.Condition is not { } condition)
+        {
+            return true;
+        }
+
+        _tested = (call, trigger.Change.Table.Database);
+        return (await (_conditions ??= new(context, AnswerAsync)).EvaluateAsync(condition, [.. old ?? next ?? [], .. next ?? []])).IsTrue;
+    }
+
+    private ValueTask<SqlValue> AnswerAsync(LinkedCall call, SqlValue[] arguments)
+    {
+        var catalog = StoreCatalog.OfNames(stack.View, _tested.Database, connection: null);
+        return call is RowField field ? new(DefinitionCalls.FieldOf(field, arguments[0], catalog))
+            : _tested.Call(DefinitionLinker.TargetOf((FunctionCall)call, catalog), arguments);
+    }
 
     private void Reserve(long bytes)
     {

@@ -19,7 +19,7 @@ internal static class TriggerRules
         var unsupported = create switch
         {
             { IsForRows: true } when truncates => "a trigger for each row of a TRUNCATE",
-            { IsForRows: false } when isOnView => "a trigger for statements on a view",
+            { IsForRows: false, IsInstead: true } => "an INSTEAD OF trigger for statements",
             { IsInstead: true } and ({ Condition: not null } or { Columns.IsEmpty: false }) => "WHEN or UPDATE OF in an INSTEAD OF trigger",
             { Transitions.IsEmpty: false, IsBefore: false } when truncates || create.Events.Length > 1 || !create.Columns.IsEmpty =>
                 "a transition table for TRUNCATE, for several events or for UPDATE OF",

@@ -81,8 +81,8 @@ internal sealed class WriteTriggers : ITriggerRun
             return null;
         }
 
-        return await NoteAsync(
-            change, queue => queue.NoteRow(change, ValuesOf(change, old, queue), ValuesOf(change, next, queue), position));
+        return await RunAsync(change, (queue, call) =>
+            queue.NoteRowAsync(change, ValuesOf(change, old, queue), ValuesOf(change, next, queue), position, call));
     }
 
     public async Task<GeoError?> NoteEndAsync(TableEvent change, int position)
@@ -92,7 +92,7 @@ internal sealed class WriteTriggers : ITriggerRun
             return null;
         }
 
-        return await NoteAsync(change, queue => queue.NoteEnd(change, position));
+        return await RunAsync(change, (queue, call) => queue.NoteEndAsync(change, position, call));
     }
 
     public async Task<GeoError?> FireUntilAsync(int position)
@@ -116,14 +116,8 @@ internal sealed class WriteTriggers : ITriggerRun
     private static SqlValue[]? ValuesOf(TableEvent change, Datum[]? row, TriggerQueue queue) =>
         row?.Zip(RowLayout.Of(change.Table).Types, (value, type) => type.ToSql(value, queue.Context)).ToArray();
 
-    private Task<GeoError?> NoteAsync(TableEvent change, Action<TriggerQueue> note) => RunAsync(change, (queue, _) =>
-    {
-        note(queue);
-        return default;
-    });
-
-    private Task<GeoError?> RunAsync(TableEvent? change, Func<TriggerQueue, TriggerCaller, ValueTask> work) =>
-        RunAtSiteAsync(change, (_, site) => work(_statement!.Value.Queue, function => CodeHost.CallAsync(site, function, [])));
+    private Task<GeoError?> RunAsync(TableEvent? change, Func<TriggerQueue, TriggerCaller, ValueTask> work) => RunAtSiteAsync(
+        change, (_, site) => work(_statement!.Value.Queue, (function, arguments) => CodeHost.CallAsync(site, function, arguments)));
 
     // The thread of a statement waits for its foreign keys, so their triggers need another. AFTER triggers run within no change.
     private async Task<GeoError?> RunAtSiteAsync(TableEvent? change, Func<PartRun, QueryCalls, ValueTask> work)

@@ -21,30 +21,43 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableDescriptor?> find
         .Where(static token => token.Kind is TokenKind.Word or TokenKind.QuotedName).Select(static token => token.Text)
         .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns the columns of a table or view that an alias can name.</summary>
-    public static IEnumerable<ColumnAlias> VisibleColumnsOf(TableDescriptor record) => record.Spec.View is { } other
-        ? other.Columns.Select(static (column, i) => new ColumnAlias(i + 1, column.Name))
-        : record.Spec.Columns.Zip(record.ColumnIds).Where(static one => !one.First.Hidden)
-            .Select(static one => new ColumnAlias(one.Second, one.First.Name));
-
     /// <summary>Returns the view for the binder.</summary>
     /// <inheritdoc cref="Query" path="/exception"/>
-    public SqlTable Describe(string name) =>
-        new(name, [.. view.Columns.Select(static column => new SqlColumn(column.Name, SqlType.Unknown, IsNullable: true))], [], [])
+    public SqlTable Describe(string name)
+    {
+        var calls = ImmutableDictionary.CreateBuilder<int, int>();
+        return new(name, [.. view.Columns.Select(static column => new SqlColumn(column.Name, SqlType.Unknown, IsNullable: true))], [], [])
         {
-            View = new(Query(), Enum.Parse<CheckOption>(view.CheckOption.ToString())),
+            View = new(Query(calls), Enum.Parse<CheckOption>(view.CheckOption.ToString()))
+            {
+                Calls = calls.ToImmutable(),
+                Collations = [.. view.Collations.Select(DatabaseCollations.CollationOf)],
+            },
         };
+    }
 
     /// <summary>Returns the query, whose results have the names <see cref="ViewColumn.NameInQuery"/>.</summary>
+    /// <param name="calls">Gets the <see cref="SqlView.Calls"/>; or null.</param>
     /// <exception cref="SqlException">An object is gone, which only an earlier definition can need.</exception>
-    public string Query()
+    public string Query(IDictionary<int, int>? calls = null)
     {
         var (text, copied) = (new StringBuilder(), 0);
         foreach (var name in view.Names)
         {
-            var record = find(name.Record)
-                ?? throw new SqlException(SqlStates.UndefinedTable, "a view needs an object that does not exist any more");
-            text.Append(view.Query, copied, name.Offset - copied).Append(NameOf(record)).Append(AliasOf(name, record));
+            var record = find(name.Record) ?? throw Gone();
+            text.Append(view.Query, copied, name.Offset - copied);
+            if (record.Spec.Kind == RecordKind.Routines && name.Part != ObjectUse.Whole)
+            {
+                calls?.Add(text.Length, name.Part);
+            }
+
+            text.Append(name.Gap switch
+            {
+                ViewGap.Regclass => Identifiers.QuoteText(DefinitionPrinter.QualifiedNameOf(RelationOf(name, record)))[1..^1],
+                ViewGap.Field => Identifiers.Quote((TableFields.Find(record, name.Part) ?? throw Gone()).Name),
+                ViewGap.Fields => string.Join(", ", AliasesOf(name, record).Select(static one => Identifiers.Quote(one.Alias))),
+                _ => NameOf(name, record) + AliasOf(name, record),
+            });
             copied = name.Offset;
         }
 
@@ -65,13 +78,31 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableDescriptor?> find
             ?? $"SELECT * FROM ({query}) AS query({string.Join(", ", names)})";
     }
 
-    // A query of a WITH clause could hide a name without a schema.
-    private string NameOf(TableDescriptor record)
+    private static SqlException Gone() => new(SqlStates.UndefinedTable, "a view needs an object that does not exist any more");
+
+    // Returns the stored name of a record, or of its index or serial.
+    private static string RelationOf(ViewName name, TableDescriptor record) => ObjectUses.UseOf(name, record) switch
     {
-        var schema = QualifiedNames.SchemaOf(record.Spec.Name);
-        var name = StoredRoutines.In(record.Spec) is [var routine, ..] ? routine.Syntax.Name : QualifiedNames.LocalOf(record.Spec.Name);
-        return IsOnPath(record) && !Words.Contains("with") ? Identifiers.Quote(name)
-            : $"{Identifiers.Quote(schema)}.{Identifiers.Quote(name)}";
+        { Index: { } index } => QualifiedNames.Beside(record.Spec.Name, index),
+        { Part: ObjectUse.PrimaryKey } => QualifiedNames.Beside(record.Spec.Name, record.Spec.KeyName()),
+        { IsOfSerial: true, Part: var id } =>
+            SerialLinks.To(record, (record.Spec.Columns.ElementAtOrDefault(record.ColumnIds.IndexOf(id)) ?? throw Gone()).Name).Name,
+        _ => record.Spec.Name,
+    };
+
+    // A query of a WITH clause could hide a name without a schema.
+    private string NameOf(ViewName name, TableDescriptor record)
+    {
+        var stored = StoredRoutines.In(record.Spec) is [var routine, ..] ? routine.Syntax.Name : null;
+        var local = Identifiers.Quote(stored ?? QualifiedNames.LocalOf(RelationOf(name, record)));
+        return name.Part == ObjectUse.Whole && IsOnPath(record) && !Words.Contains("with") ? local
+            : $"{Identifiers.Quote(QualifiedNames.SchemaOf(record.Spec.Name))}.{local}";
+    }
+
+    private List<(string Name, string Alias)> AliasesOf(ViewName name, TableDescriptor record)
+    {
+        var known = name.Columns.ToDictionary(static one => one.Id, static one => one.Name);
+        return [.. TableFields.Of(record).Select(one => (one.Name, known.GetValueOrDefault(one.Id) ?? AliasOfNewer(one, name)))];
     }
 
     private string AliasOf(ViewName name, TableDescriptor record)
@@ -81,9 +112,7 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableDescriptor?> find
             return "";
         }
 
-        var known = name.Columns.ToDictionary(static one => one.Id, static one => one.Name);
-        var columns = VisibleColumnsOf(record)
-            .Select(one => (one.Name, Alias: known.GetValueOrDefault(one.Id) ?? AliasOfNewer(one, name))).ToList();
+        var columns = AliasesOf(name, record);
         var listed = columns.Take(columns.FindLastIndex(static one => one.Name != one.Alias) + 1)
             .Select(static one => Identifiers.Quote(one.Alias)).ToList();
         if (listed.Count > 0)

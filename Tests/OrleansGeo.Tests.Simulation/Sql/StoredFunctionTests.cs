@@ -24,8 +24,9 @@ public sealed class StoredFunctionTests
         _host.Expect($"""
             ok {Table.ReplaceLineEndings(" ")}
             ok INSERT INTO u SELECT FROM generate_series(1, 3)
-            0A000 ALTER TABLE t ADD CHECK (t IS NOT NULL)
-            0A000 ALTER TABLE t ADD CHECK (ROW(t.*) IS NOT NULL)
+            ok ALTER TABLE t ADD CHECK (t IS NOT NULL)
+            ok ALTER TABLE t ADD CHECK (ROW(t.*) IS NOT NULL)
+            0A000 CREATE INDEX ON t (k) WHERE t IS NOT NULL
             0A000 CREATE TABLE w AS SELECT t FROM t
             """);
         var write = new RowWrite(WriteKind.Insert, [Datum.Null], [], Precondition.None);

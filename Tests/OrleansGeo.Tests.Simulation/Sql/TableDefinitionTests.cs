@@ -82,7 +82,6 @@ public sealed class TableDefinitionTests
             42803 CREATE TABLE e (a int CHECK (max(a) > 0))
             42710 CREATE TABLE e (a int CONSTRAINT c CHECK (a > 0), CONSTRAINT c UNIQUE (a))
             42P07 CREATE TABLE e (a int CONSTRAINT plain UNIQUE)
-            0A000 CREATE TABLE e (a bigint CHECK (a < lastval()))
             0A000 CREATE TABLE e (a interval UNIQUE)
             0A000 CREATE TABLE e (a timestamp, b timestamptz GENERATED ALWAYS AS (a) STORED)
             3F000 CREATE TABLE other.e (a int)

@@ -17,6 +17,10 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
     /// <summary>The default of a column that overrides that of its domain with nothing.</summary>
     public const string NullDefault = "NULL";
 
+    // The inputs of the condition of a trigger begin with one of these.
+    private const string Old = "old.";
+    private const string New = "new.";
+
     private SqlType? Target => Column is null ? null : RowLayout.TypeOf(Column).Sql;
 
     public static TableExpression Of(CheckSpec check) => new(PlaceKind.Check, check.Expression, check.Tree);
@@ -39,12 +43,16 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
         return [.. all.Select((one, i) => new TableExpression(one.Kind, one.Text, index.Trees.ElementAtOrDefault(i)))];
     }
 
+    /// <summary>Returns null for a trigger without a tree; see <see cref="TriggerConditions"/>.</summary>
+    public static TableExpression? Of(TriggerSpec trigger) =>
+        trigger.Tree is { } tree ? new(PlaceKind.Condition, trigger.Condition!, tree) : null;
+
     /// <summary>Returns the default of a parameter of a function.</summary>
     public static TableExpression OfParameter(ExpressionTree? tree) => new(PlaceKind.Default, Text: "", tree);
 
     /// <summary>Returns the columns of a table as the binder needs them.</summary>
-    public static ImmutableArray<SqlColumn> ColumnsOf(TableSpec table) =>
-        [.. table.Columns.Select(static column => new SqlColumn(column.Name, RowLayout.TypeOf(column).Sql, IsNullable: true))];
+    public static ImmutableArray<SqlColumn> ColumnsOf(TableSpec table, PlaceKind kind = PlaceKind.Check) =>
+        [.. table.Columns.Select(one => new SqlColumn(one.Name, TypeOf(one, kind), IsNullable: true) { IsHidden = one.Hidden })];
 
     public static ObjectLink LinkOf(TreeLink link) => new((LinkKind)link.Kind, link.Record, link.Part, link.Name);
 
@@ -53,8 +61,9 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
     public static ExpressionTree Encode(Expression bound) => new TableExpression(PlaceKind.Default, "", Tree: null).Encode(bound, null);
 
     /// <summary>Returns its place in a table. A default needs no table.</summary>
-    public ExpressionPlace PlaceIn(TableSpec? table) =>
-        Kind == PlaceKind.Default ? ExpressionPlace.OfDefault(Target ?? SqlType.Text) : new(Kind, table!.Name, ColumnsOf(table), Target);
+    public ExpressionPlace PlaceIn(TableSpec? table) => Kind == PlaceKind.Default
+        ? ExpressionPlace.OfDefault(Target ?? SqlType.Text)
+        : new(Kind, table!.Name, ColumnsOf(table, Kind), Target);
 
     /// <summary>Returns its tree, without the cast to the type of its column. The id of each column is its position.</summary>
     /// <exception cref="SqlException">It does not fit the columns of the table.</exception>
@@ -65,9 +74,7 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
             return TextExpression.Read(Text, PlaceIn(table)).Bound;
         }
 
-        ColumnRef[] inputs = [.. Tree.Inputs.Select(name => ColumnOf(name, table!))];
-        return ExpressionCodec.DecodeDefinition(
-            Tree.Nodes.AsSpan(), new(inputs, Target, [.. Tree.Links.Select(LinkOf)], SchemaExpressions.ParseType));
+        return ExpressionCodec.DecodeDefinition(Tree.Nodes.AsSpan(), TablesOf(Tree.Inputs, [.. Tree.Links.Select(LinkOf)], table));
     }
 
     /// <summary>Returns the names of the columns that it reads.</summary>
@@ -82,35 +89,48 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
     public TableExpression With(Expression bound, TableSpec? table, bool storesTree)
     {
         var (tree, place) = (Encode(bound, table), PlaceIn(table));
-        var isReadable = tree is { Links.IsEmpty: true, NeedsSql: false };
+        var isReadable = tree is { Links.IsEmpty: true, NeedsSql: false } && Kind != PlaceKind.Condition;
         if (isReadable && TextExpression.TryRead(Text, place) is { HasExactNames: true } read && Encode(read.Bound, table) == tree)
         {
             return this with { Text = Text.Trim(), Tree = storesTree ? tree : null };
         }
 
-        var printer = new DefinitionPrinter(position => Identifiers.Quote(place.Columns[position].Name), PrintStyle.Plain);
+        var printer = new DefinitionPrinter(place.NameOfColumn, PrintStyle.Plain) { NameOfRow = place.NameOfRow };
         var text = printer.Print(bound);
         var isEnough = !storesTree && isReadable && TextExpression.TryRead(text, place) is { } again && printer.Print(again.Bound) == text;
         return this with { Text = text, Tree = isEnough ? null : tree };
     }
 
-    private static ColumnRef ColumnOf(string name, TableSpec table)
+    private static SqlType TypeOf(ColumnSpec column, PlaceKind kind) =>
+        kind == PlaceKind.Condition ? RowLayout.TypeOf(column).WithDomain : RowLayout.TypeOf(column).Sql;
+
+    private string InputOf(int id, TableSpec table) =>
+        (Kind != PlaceKind.Condition ? "" : id < table.Columns.Length ? Old : New) + table.Columns[id % table.Columns.Length].Name;
+
+    private ColumnRef ColumnOf(string input, TableSpec table)
     {
+        var name = Kind == PlaceKind.Condition ? input[Old.Length..] : input;
         var (position, column) = table.Columns.Index().FirstOrDefault(one => one.Item.Name == name);
         if (column is null)
         {
             throw new SqlException(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist");
         }
 
-        return new(position, RowLayout.TypeOf(column).Sql);
+        return new(InputOf(position, table) == input ? position : table.Columns.Length + position, TypeOf(column, Kind));
     }
+
+    private TreeTables TablesOf(ImmutableArray<string> inputs, List<ObjectLink> links, TableSpec? table) =>
+        new([.. inputs.Select(name => ColumnOf(name, table!))], Target, links, SchemaExpressions.ParseType)
+        {
+            Rows = () => PlaceIn(table).WholeRows(),
+        };
 
     private ExpressionTree Encode(Expression bound, TableSpec? table)
     {
-        ImmutableArray<string> names = [.. bound.ColumnIds().Select(position => table!.Columns[position].Name)];
+        ImmutableArray<string> names = [.. bound.NamedColumnIds().Select(id => InputOf(id, table!))];
         var links = new List<ObjectLink>();
-        var nodes = ExpressionCodec.EncodeDefinition(
-            bound, new([.. names.Select(name => ColumnOf(name, table!))], Target, links, SchemaExpressions.ParseType));
+        var nodes = ExpressionCodec.EncodeDefinition(bound, TablesOf(names, links, table));
+        links.AddRange(bound.OwnCollations().Select(static one => new ObjectLink(LinkKind.Collation, Record: 0, Part: 0, one.Declaration)));
 
         // A write without SQL has the time and random numbers for a default, but not for a check.
         var needsSql = bound.NeedsSession() || (Kind == PlaceKind.Check && !bound.IsImmutable());

@@ -3,12 +3,15 @@ using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Localities;
 
-/// <summary>Lists and changes all checks, defaults, generated columns and expressions of indexes in a table. Pure.</summary>
+/// <summary>Lists and changes all checks, defaults, generated columns, and expressions of indexes and triggers in a table. Pure.</summary>
 internal static class TableExpressions
 {
     public static IEnumerable<TableExpression> In(TableSpec table) => table.Checks.Select(TableExpression.Of)
         .Concat(table.Columns.Select(TableExpression.Of).OfType<TableExpression>()).Concat(table.Indexes.SelectMany(TableExpression.Of))
-        .Concat(table.Routines.SelectMany(static routine => routine.Defaults).Select(TableExpression.OfParameter));
+        .Concat(table.Routines.SelectMany(static routine => routine.Defaults).Select(TableExpression.OfParameter))
+        .Concat(table.Triggers.Select(TableExpression.Of).OfType<TableExpression>());
+
+    public static TriggerSpec With(this TriggerSpec one, TableExpression next) => one with { Condition = next.Text, Tree = next.Tree };
 
     public static CheckSpec With(this CheckSpec check, TableExpression next) => check with { Expression = next.Text, Tree = next.Tree };
 
@@ -44,6 +47,7 @@ internal static class TableExpressions
         Checks = [.. table.Checks.Select(check => check.With(change(TableExpression.Of(check))))],
         Columns = [.. table.Columns.Select(column => TableExpression.Of(column) is { } own ? column.With(change(own)) : column)],
         Indexes = [.. table.Indexes.Select(one => one.IsComputed ? one.With([.. TableExpression.Of(one).Select(change)], table) : one)],
+        Triggers = [.. table.Triggers.Select(trigger => TableExpression.Of(trigger) is { } own ? trigger.With(change(own)) : trigger)],
         Routines =
         [
             .. table.Routines.Select(one =>
@@ -82,7 +86,8 @@ internal static class TableExpressions
     /// <summary>Returns the change for <c>Follow</c> that gives the columns of a tree the types that they have in a table.</summary>
     public static Func<TableExpression, Expression, Expression> WithTypesOf(TableSpec table) => (one, tree) =>
     {
-        if (!tree.Contains(node => node is ColumnRef column && Current(column) != column))
+        // The columns that a trigger names cannot get another type.
+        if (one.Kind == PlaceKind.Condition || !tree.Contains(node => node is ColumnRef column && Current(column) != column))
         {
             return tree;
         }

@@ -26,24 +26,25 @@ internal sealed class TreeEvaluation(EvaluationContext context, Func<LinkedCall,
 
     /// <summary>Returns the value of a tree for a row of a table, which is given by position. A default needs no row.</summary>
     /// <exception cref="SqlException">It fails.</exception>
-    public async ValueTask<SqlValue> EvaluateAsync(Expression tree, RowLayout layout, Datum[] row)
+    public ValueTask<SqlValue> EvaluateAsync(Expression tree, RowLayout layout, Datum[] row)
     {
-        if (!_compiled.TryGetValue(tree, out var compiled))
-        {
-            var noting = tree.RewriteUp(node => node is LinkedCall call ? Noting(call) : node);
-            _compiled[tree] = compiled = (ExpressionCompiler.Compile(noting, static position => position), tree.ColumnIds());
-        }
-
         var values = new SqlValue[row.Length];
-        foreach (var position in compiled.Inputs)
+        foreach (var position in Compile(tree).Inputs)
         {
             values[position] = layout.Types[position].ToSql(row[position], context);
         }
 
+        return EvaluateAsync(tree, values);
+    }
+
+    /// <summary>Does the same for a row with the values of SQL.</summary>
+    /// <exception cref="SqlException">It fails.</exception>
+    public async ValueTask<SqlValue> EvaluateAsync(Expression tree, SqlValue[] values)
+    {
         _answers.Clear();
         while (true)
         {
-            var result = Try(compiled.Evaluate, values);
+            var result = Try(Compile(tree).Evaluate, values);
             if (_open is not var (number, call, arguments))
             {
                 return result;
@@ -51,6 +52,17 @@ internal sealed class TreeEvaluation(EvaluationContext context, Func<LinkedCall,
 
             _answers[number] = await answer(call, arguments);
         }
+    }
+
+    private (Evaluator Evaluate, int[] Inputs) Compile(Expression tree)
+    {
+        if (!_compiled.TryGetValue(tree, out var compiled))
+        {
+            var noting = tree.RewriteUp(node => node is LinkedCall call ? Noting(call) : node);
+            _compiled[tree] = compiled = (ExpressionCompiler.Compile(noting, static position => position), tree.ColumnIds());
+        }
+
+        return compiled;
     }
 
     private SqlValue Try(Evaluator evaluate, SqlValue[] row)

@@ -29,7 +29,8 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
         select (copy, Current(copy));
 
     /// <summary>Returns the definition of a record with some of its <see cref="ChangesOf"/>, and with its expressions up to date.</summary>
-    public TableSpec Updated(TableDescriptor record, SqlType?[] changes) => WithTypes(record.Spec, changes, Current);
+    public TableSpec Updated(TableDescriptor record, SqlType?[] changes) =>
+        TriggerConditions.FollowTexts(record, WithTypes(record.Spec, changes, Current), tree => tree.WithDefinedTypes(Current));
 
     /// <summary>Returns the type that a column or domain has with another version of its definition.</summary>
     public static SqlType Replace(SqlType type, DefinedType next) =>
@@ -61,11 +62,9 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
     // Each column gets the type at its position, unless that is null.
     private static TableSpec WithTypes(TableSpec spec, SqlType?[] types, Func<SqlType, SqlType> inExpressions)
     {
-        (SqlType? From, SqlType? To)[] changes = [.. spec.Columns.Select(static one => TypeRecords.Parse(one.SqlType)).Zip(types)];
         var next = spec with
         {
             Columns = [.. spec.Columns.Zip(types, static (column, type) => column with { SqlType = type?.Declaration ?? column.SqlType })],
-            Triggers = [.. spec.Triggers.Select(one => one.Condition is { } text ? one with { Condition = Renamed(text, changes) } : one)],
         };
         return TableExpressions.Follow(spec, next, (_, tree) => tree.WithDefinedTypes(inExpressions));
     }

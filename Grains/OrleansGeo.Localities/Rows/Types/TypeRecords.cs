@@ -54,26 +54,4 @@ internal static class TypeRecords
     public static long IdOf(DefinedType type) => (long)type.Identity.Oid - TypeIdentity.FirstOid;
 
     public static int OidOf(long id) => checked((int)(TypeIdentity.FirstOid + id));
-
-    /// <summary>
-    /// Returns null unless a change of columns takes the last one of an enum that the condition of a trigger names. The result
-    /// describes that change, which is not supported, because such a condition is bound without a catalog.
-    /// </summary>
-    public static string? FindLostEnum(IEnumerable<ColumnSpec> before, IEnumerable<ColumnSpec> after, IEnumerable<string?> expressions)
-    {
-        var (known, kept, lost) = (EnumsOf(before), EnumsOf(after), default(SqlType));
-        foreach (var text in before.Any(static column => Parse(column.SqlType) is not null) ? expressions.OfType<string>() : [])
-        {
-            TypeMentions.Replace(text, (schema, name) =>
-            {
-                lost ??= kept(schema, name) is null ? known(schema, name) : null;
-                return null;
-            });
-        }
-
-        return lost is null ? null : $"dropping or converting the last column of the type {lost} while a trigger of its table names it";
-
-        static TypeLookup EnumsOf(IEnumerable<ColumnSpec> columns) =>
-            TypeResolution.Among(columns.Select(static column => RowLayout.TypeOf(column).Sql));
-    }
 }

@@ -23,7 +23,6 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableDescript
         ObjectKind.Table => RowlessObjects.Describe(Record.Spec),
         ObjectKind.ForeignKey => $"constraint {Dependent.Name} on table {Record.Spec.Name}",
         ObjectKind.Default => $"the default of column {Column.Name} of table {Record.Spec.Name}",
-        ObjectKind.Column => $"column {Column.Name} of table {Record.Spec.Name}",
         _ => $"sequence {Record.Spec.Name}",
     };
 
@@ -41,6 +40,11 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableDescript
         foreach (var used in ObjectUses.Of(record).Select(static use => use.Record).Distinct())
         {
             yield return new(ObjectId.Of(record), ObjectId.OfRecord(used), record);
+        }
+
+        foreach (var collation in ObjectUses.CollationsIn(record).Select(static one => ObjectId.OfCollation(one.Collation)).Distinct())
+        {
+            yield return new(ObjectId.Of(record), collation, record);
         }
 
         if (spec.Kind != RecordKind.Table)
@@ -64,11 +68,6 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableDescript
             if (column.UsedSequence is { } used)
             {
                 yield return new(id with { Kind = ObjectKind.Default }, ObjectId.OfSequence(used), record);
-            }
-
-            if (DatabaseCollations.Of(column) is { } collation)
-            {
-                yield return new(id, ObjectId.OfCollation(collation), record);
             }
 
             if (column.OwnedSequence is { } owned)

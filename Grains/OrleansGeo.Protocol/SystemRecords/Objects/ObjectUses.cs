@@ -16,12 +16,37 @@ internal static class ObjectUses
 
     /// <summary>Returns the functions, sequences and types that the trees in a record need.</summary>
     public static IEnumerable<ObjectUse> UsesInTrees(TableDescriptor record) =>
-        TreesIn(record).SelectMany(static one => one.Tree.Links.Select(link => new ObjectUse(link.Record, link.Part, one.User, one.Id)));
+        from one in TreesIn(record)
+        from link in one.Tree.Links
+        where link.Kind != (int)LinkKind.Collation
+        select new ObjectUse(link.Record, link.Part, one.User, one.Id)
+        {
+            IsOfSerial = link is { Kind: (int)LinkKind.Sequence, Part: not ObjectUse.Whole },
+        };
 
-    /// <summary>True if a use means the sequence of a column, and not the column itself.</summary>
-    public static bool IsOfSerial(ObjectUse use, TableDescriptor needed) =>
-        needed.Spec.Kind == RecordKind.Table && use.Part != ObjectUse.Whole
-        && use.User is UserKind.Default or UserKind.Check or UserKind.Routine;
+    /// <summary>Returns the collations of CREATE COLLATION that a record has copies of, each with the part that has it.</summary>
+    public static IEnumerable<(CollationSpec Collation, UserKind User, int Id)> CollationsIn(TableDescriptor record)
+    {
+        var ofColumns =
+            from column in record.Spec.Columns.Zip(record.ColumnIds)
+            let collation = record.Spec.Kind == RecordKind.Table ? DatabaseCollations.Of(column.First) : null
+            where collation is not null
+            select (collation, UserKind.Column, column.Second);
+        var ofTrees =
+            from one in TreesIn(record)
+            from link in one.Tree.Links
+            where link.Kind == (int)LinkKind.Collation
+            select (DatabaseCollations.SpecOf(CollatedTypes.Parse($"text COLLATE {link.Name}")!.Collation!), one.User, one.Id);
+        return ofColumns.Concat(ofTrees).Concat((record.Spec.View?.Collations ?? []).Select(static one => (one, UserKind.Record, 0)));
+    }
+
+    /// <summary>Returns the use of the object whose name fills a gap in the query of a view.</summary>
+    public static ObjectUse UseOf(ViewName name, TableDescriptor record) => new(name.Record, name.Part)
+    {
+        IsOfSerial = record.Spec.Kind == RecordKind.Table && name is { Gap: ViewGap.Name or ViewGap.Regclass }
+            && name.Part is not (ObjectUse.Whole or ObjectUse.PrimaryKey),
+        Index = name.Gap == ViewGap.Regclass ? name.Alias : null,
+    };
 
     /// <summary>Returns the check with an <see cref="ObjectUse.UserId"/>.</summary>
     public static CheckSpec CheckOf(TableDescriptor record, int id) => ChecksOf(record).ElementAt(id);
@@ -131,6 +156,11 @@ internal static class ObjectUses
             {
                 yield return (tree, UserKind.Routine, routine.Id);
             }
+        }
+
+        foreach (var trigger in record.Spec.Triggers.Where(static one => one.Tree is not null))
+        {
+            yield return (trigger.Tree!, UserKind.Trigger, trigger.Id);
         }
 
         foreach (var tree in record.Spec.Indexes.SelectMany(static index => index.Trees))

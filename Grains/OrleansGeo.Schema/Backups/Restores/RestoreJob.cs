@@ -204,7 +204,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         ImmutableArray<KeyWrite> writes =
         [
             CatalogChanges.Touch(
-                DatabaseCollations.WithThoseOf(DatabaseSchemas.With(database, schemas), tables.Select(static table => table.Info.Spec))),
+                DatabaseCollations.WithThoseOf(DatabaseSchemas.With(database, schemas), tables.Select(static table => table.Info))),
             .. tables.Select(Remove),
             .. named.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent)),

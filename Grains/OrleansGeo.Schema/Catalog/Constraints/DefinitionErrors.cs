@@ -36,6 +36,12 @@ internal static class DefinitionErrors
             return $"the table {table.Name} has the expression {DatumText.Quote(bound.Text)}";
         }
 
+        if (table.View is { } view && (view.HasEffects || !view.Collations.IsEmpty || table.Triggers.Any(static one => !one.IsForRows)
+            || view.Names.Any(static name => name is not { Gap: ViewGap.Name, Part: ObjectUse.Whole })))
+        {
+            return $"the view {table.Name} has a query or a trigger that the previous release cannot run";
+        }
+
         var renamed = table.Columns.FirstOrDefault(
             static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
         return renamed is null ? null : $"the enum of {renamed.Name} has a renamed value";

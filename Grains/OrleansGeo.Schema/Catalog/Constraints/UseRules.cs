@@ -53,12 +53,15 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             $"the {ObjectUses.DescribeUser(user, use)} needs the {RowlessObjects.Describe(needed.Spec)} under its former name", "table");
 
     // The id of a dropped routine can be given to another overload.
-    private static bool LacksTriggerFunction(ObjectUse use, TableDescriptor needed) =>
-        use.User == UserKind.Trigger && needed.Spec.Kind == RecordKind.Routines
+    private static bool LacksTriggerFunction(TableDescriptor user, ObjectUse use, TableDescriptor needed) =>
+        use.User == UserKind.Trigger && needed.Spec.Kind == RecordKind.Routines && user.Spec.Uses.Contains(use)
         && StoredRoutines.In(needed.Spec).Any(one => one.Id == use.Part && one.Syntax.Result is not { IsTrigger: true });
 
     private static bool LacksSerial(ObjectUse use, TableDescriptor needed) =>
-        ObjectUses.IsOfSerial(use, needed) && needed.Spec.Columns[needed.ColumnIds.IndexOf(use.Part)].Sequence is null;
+        use.IsOfSerial && needed.Spec.Columns[needed.ColumnIds.IndexOf(use.Part)].Sequence is null;
+
+    private static bool LacksIndex(ObjectUse use, TableDescriptor needed) =>
+        use.Index is { } name && !needed.Spec.Indexes.Any(index => index.Name == name);
 
     // The declaration of a column may follow a change of a type that it uses.
     private bool IsRetyped(TableDescriptor table, int column, ColumnSpec then, ColumnSpec now) =>
@@ -67,17 +70,18 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
 
     private TableDescriptor? After(long identity) => changed.TryGetValue(identity, out var record) ? record : before.FindRecord(identity);
 
-    private GeoError? CheckConditions(TableDescriptor? table) => table is { Spec.Triggers.IsEmpty: false }
-        && before.FindRecord(table.Identity) is { } former && TypeRecords.FindLostEnum(
-            former.Spec.Columns, table.Spec.Columns.Where((_, i) => table.ColumnIds[i] != table.PendingType?.ColumnId),
-            table.Spec.Triggers.Select(static trigger => trigger.Condition)) is { } change
-            ? DefinitionErrors.Unsupported("object-in-use", $"{change} is not supported; drop that trigger first, with SQL", "table")
+    // A condition without a tree finds its enums among the columns of its table. ALTER TABLE of SQL gives it a tree in time.
+    private GeoError? CheckConditions(TableDescriptor? table) =>
+        table is { Spec.Triggers.IsEmpty: false } && before.FindRecord(table.Identity) is { } former
+        && TriggerConditions.FindUnreadable(former, table) is { } trigger
+            ? DefinitionErrors.Unsupported(
+                "object-in-use", $"the trigger {trigger.Name} names the type of this column; use ALTER TABLE of SQL", "table")
             : null;
 
     private GeoError? CheckNew(TableDescriptor user, ObjectUse use)
     {
-        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part) || LacksTriggerFunction(use, needed)
-            || LacksSerial(use, needed))
+        if (After(use.Record) is not { } needed || !ObjectUses.HasPart(needed, use.Part) || LacksTriggerFunction(user, use, needed)
+            || LacksSerial(use, needed) || LacksIndex(use, needed))
         {
             return DefinitionErrors.Of(
                 SqlStates.UndefinedObject, "needed-object-missing",
@@ -108,12 +112,17 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
             return InUse(SqlStates.DependentObjects, "drop", former, next is null ? ObjectUse.Whole : use.Part, name);
         }
 
+        if (LacksIndex(use, next))
+        {
+            return InUse(SqlStates.DependentObjects, $"drop or rename the index {use.Index} of", former, use.Part, name);
+        }
+
         if (former.Spec.Kind != RecordKind.Table || use.Part is ObjectUse.Whole or ObjectUse.PrimaryKey)
         {
             return CheckName(user, use, next);
         }
 
-        if (ObjectUses.IsOfSerial(use, next))
+        if (use.IsOfSerial)
         {
             return LacksSerial(use, next) ? InUse(SqlStates.DependentObjects, "drop the sequence of", former, use.Part, name) : null;
         }

@@ -66,6 +66,9 @@ internal static class Successors
         Indexes = next.Indexes,
         Checks = next.Checks,
 
+        // An earlier step may have dropped a trigger. The conditions of the others follow the columns.
+        Triggers = [.. table.Spec.Triggers.Select(one => next.Triggers.FirstOrDefault(other => other.Id == one.Id, one))],
+
         // The statement may have renamed a hidden region column.
         Locality = table.Spec.Locality is TableLocality.RegionalByRow byRow && next.Locality is TableLocality.RegionalByRow named
             ? byRow with { Column = named.Column }

@@ -30,7 +30,7 @@ internal static class FoldBinder
     public static Fold Bind(AggregateSyntax aggregate, ImmutableArray<SqlType> types, BindingContext statement)
     {
         var columns = types.Select(static (type, i) => new SqlColumn($"{i}", type, IsNullable: true)).ToList();
-        var scope = SchemaExpressions.ScopeOfRow(table: "", columns, statement);
+        var scope = new ExpressionPlace(PlaceKind.Conversion, Table: "", columns).ScopeIn(statement);
         var step = BindFunction(aggregate.Step, types.Length, scope);
         if (!AreAlike(step.Type, types[0]))
             throw new SqlException(SqlStates.DatatypeMismatch, $"SFUNC must return {types[0].Name}, the type of the state");

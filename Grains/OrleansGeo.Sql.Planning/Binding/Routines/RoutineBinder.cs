@@ -66,7 +66,7 @@ internal static class RoutineBinder
             throw TableResolution.NoSchema(new(schema, IsQuoted: true, call.Offset));
         var routines = only is null ? Find(call.RoutineName, catalog, catalog.Path).ToList() : [only];
         if (scope.Statement.View is { } view)
-            routines = routines.FindAll(view.MayCall);
+            routines = routines.FindAll(one => view.MayCall(one, call.Offset));
         if (routines.Count == 0 && !call.IsOfProcedure)
             return null;
 
@@ -129,7 +129,11 @@ internal static class RoutineBinder
                 .Select(one => scope.Resolver.Cast(ArgumentOf(one.Index), types[one.Index], CastContext.Assignment)),
         ];
         scope.Statement.Routines.Add(target);
-        return new(target, inputs, syntax.ReturnsSet ? SqlType.Record.ToArray() : result);
+        var given = target.Positions.Where((_, i) => syntax.Parameters[i].IsInput);
+        return new(target, inputs, syntax.ReturnsSet ? SqlType.Record.ToArray() : result)
+        {
+            Defaults = [.. given.Index().Where(static one => one.Item < 0).Select(static one => one.Index)],
+        };
 
         Expression ArgumentOf(int parameter)
         {

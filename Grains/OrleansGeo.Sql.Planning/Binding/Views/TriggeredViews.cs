@@ -16,10 +16,10 @@ internal static class TriggeredViews
         _ => null,
     };
 
-    /// <summary>Returns a view with the types and defaults of its columns; null unless it has a trigger for a kind of change.</summary>
+    /// <summary>Returns a view with the types and defaults of its columns; null unless it has such a trigger for a change.</summary>
     public static SqlTable? TryOpen(SqlTable view, TriggerEvent? kind, Scope scope, int offset)
     {
-        if (view.View is null || !view.Triggers.Any(one => one.Event == kind))
+        if (view.View is null || !view.Triggers.Any(one => one.Event == kind && one.IsForRows))
             return null;
         var results = ViewBinder.Within(scope, offset, own => QueryBinder.Bind(ViewBinder.Parse(view, own), own), view.View).Columns;
         return view with { Columns = [.. view.Columns.Zip(results, static (column, result) => WithType(column, result.Type))] };

@@ -15,7 +15,7 @@ internal static class ViewBinder
         var rows = Within(scope, syntax.Offset, inner =>
         {
             var query = Parse(view, inner);
-            return QueryBinder.Bind(query is ValuesSyntax ? query : query with { Locks = locks }, inner);
+            return QueryBinder.Bind(query is ValuesSyntax ? query : query with { Locks = query.Locks.AddRange(locks) }, inner);
         }, view.View);
         ImmutableArray<PlanColumn> columns = [.. rows.Columns.Zip(view.Columns, (column, named) => column with { Name = named.Name })];
         foreach (var (position, column) in columns.Index())
@@ -24,6 +24,7 @@ internal static class ViewBinder
         {
             Schema = syntax.Alias is null ? view.Schema : null,
             Table = view.LocalName,
+            Source = view.Name,
             IsView = true,
         };
         scope.Statement.NewView?.NoteTable(syntax, view, relation, scope);
@@ -40,16 +41,23 @@ internal static class ViewBinder
         return name.Schema is null && common.Contains(name.Name.Text) ? null : view;
     }
 
-    /// <summary>Binds the query of a view by itself.</summary>
+    /// <summary>Binds the query of a view by itself, to learn its types. Nothing may run the plan.</summary>
     /// <param name="recorder">Learns what the names in the text mean; or null.</param>
     public static BoundRows BindAlone(SqlView view, ISqlCatalog catalog, EvaluationContext context, ViewRecorder? recorder = null)
     {
         var statement = new BindingContext(catalog, [], context) { NewView = recorder, View = view };
-        var rows = QueryBinder.Bind(ViewParser.ParseQuery(view.Query), Scope.Outermost(statement));
-        statement.Budget.Measure(rows.Plan, offset: 0);
-        if (statement.LocksRows || statement.SequenceCalls is not null)
-            throw SqlException.Unsupported(statement.LocksRows ? "a locking clause in a view" : "a sequence in a view");
-        return rows;
+        context.NeedsOnlyTypes = true;
+        try
+        {
+            var rows = QueryBinder.Bind(ViewParser.ParseQuery(view.Query), Scope.Outermost(statement));
+            statement.Budget.Measure(rows.Plan, offset: 0);
+            recorder?.HasEffects = statement.LocksRows || statement.SequenceCalls is not null;
+            return rows;
+        }
+        finally
+        {
+            context.NeedsOnlyTypes = false;
+        }
     }
 
     public static QuerySyntax Parse(SqlTable view, Scope scope)

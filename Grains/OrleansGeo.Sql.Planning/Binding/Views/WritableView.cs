@@ -52,7 +52,7 @@ internal sealed class WritableView
 
     /// <summary>Does the same outside of a statement.</summary>
     public static WritableView? TryOpen(SqlTable view, ISqlCatalog? catalog, TriggerEvent? kind = null) =>
-        TryOpen(view, kind, Scope.Outermost(new(catalog, [], new())), offset: 0);
+        TryOpen(view, kind, Scope.Outermost(new(catalog, [], new() { NeedsOnlyTypes = true })), offset: 0);
 
     /// <summary>Returns the view through which a statement writes.</summary>
     /// <exception cref="SqlException">The statement cannot write through it.</exception>

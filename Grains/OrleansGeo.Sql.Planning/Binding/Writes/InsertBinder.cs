@@ -102,12 +102,14 @@ internal sealed class InsertBinder
         {
             IsReturned = !_syntax.Returning.IsEmpty,
         };
-        if (_target.IsTriggeredView)
-            return new(insert.Input, [_target.Expose(insert.Values)]);
-        var conflicts = new ConflictBinder(_target, insert);
+        var (conflicts, triggers) = (new ConflictBinder(_target, insert), new TriggerSteps(_target.Table, TriggerEvent.Insert));
+
+        // A view has no keys. So DO NOTHING without a target has no effect, and the other forms of ON CONFLICT fail.
+        if (_target.IsTriggeredView && _syntax.OnConflict is null or { Keys: [], Constraint: null, Assignments: [] })
+            return new(triggers.EndOfView(insert.Input), [_target.Expose(insert.Values)]);
         return _syntax.IsUpsert ? conflicts.BindUpsert(_listed)
             : _syntax.OnConflict is { } conflict ? conflicts.Bind(conflict)
-            : new(new TriggerSteps(_target.Table, TriggerEvent.Insert).AddAfter(insert, insert.Values), [_target.Expose(insert.Values)]);
+            : new(triggers.AddAfter(insert, insert.Values), [_target.Expose(insert.Values)]);
     }
 
     private List<Expression> WithDefaults() => [.. _given.Select((value, column) => value ?? _target.DefaultOf(column))];

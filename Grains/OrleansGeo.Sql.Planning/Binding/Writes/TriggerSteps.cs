@@ -27,6 +27,10 @@ internal sealed class TriggerSteps(SqlTable table, TriggerEvent kind, StoredRow?
         return plan.AddRow(row.Select((_, column) => AssignmentBinder.Field(result, column, table.Columns[column].Type)));
     }
 
+    /// <summary>Returns the write of a view, given the rows that its INSTEAD OF triggers have written.</summary>
+    public PlanNode EndOfView(PlanNode rows) =>
+        table.Triggers.Any(one => one.Event == kind && !one.IsForRows) ? new ViewWriteNode(rows, Triggered[0]) : rows;
+
     /// <summary>Returns a plan that notes the rows of a write for the end of the statement.</summary>
     public PlanNode AddAfter(PlanNode written, ImmutableArray<Expression> row, Expression? guard = null) =>
         table.Triggers.Contains((kind, IsBefore: false, IsForRows: true))

@@ -49,7 +49,8 @@ internal static class WriteBinder
         if (target.Table.HasChecks && (syntax.From is not null || target.Writers.Skip(1).Any()))
             update = update with { Checked = row };
         var updated = new UpdateNode(plan.Root, target.Table, update) { Triggered = triggers.Triggered };
-        return new(target.IsTriggeredView ? plan.Root : triggers.AddAfter(updated, row), rows.Relations.SetItem(0, target.Expose(row)));
+        var written = target.IsTriggeredView ? triggers.EndOfView(plan.Root) : triggers.AddAfter(updated, row);
+        return new(written, rows.Relations.SetItem(0, target.Expose(row)));
     }
 
     private static BoundFrom BindDelete(DeleteSyntax syntax, WriteTarget target)
@@ -58,7 +59,7 @@ internal static class WriteBinder
         var (plan, triggers) = (new WritePlan(rows.Plan, target), new TriggerSteps(target.Table, TriggerEvent.Delete, stored));
         triggers.AddBefore(plan, [], guard: null);
         var deleted = new DeleteNode(plan.Root, target.Table, stored.Handle) { Triggered = triggers.Triggered };
-        return rows with { Plan = target.IsTriggeredView ? plan.Root : triggers.AddAfter(deleted, []) };
+        return rows with { Plan = target.IsTriggeredView ? triggers.EndOfView(plan.Root) : triggers.AddAfter(deleted, []) };
     }
 
     // The first relation is the written table.

@@ -44,8 +44,8 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
         var target = new WriteTarget(write.Table, scope, written ?? view!.Table) { View = view };
         if (!target.IsTriggeredView)
             return target;
-        if (write is InsertSyntax { OnConflict: not null } or InsertSyntax { IsUpsert: true })
-            throw SqlException.Unsupported("ON CONFLICT or UPSERT on a view with an INSTEAD OF trigger", write.Offset);
+        if (write is InsertSyntax { IsUpsert: true })
+            throw SqlException.Unsupported("UPSERT on a view with an INSTEAD OF trigger", write.Offset);
         statement.ViewWrites = statement.ViewWrites.Add(new(target.Table, kind!.Value, []));
         return target;
     }

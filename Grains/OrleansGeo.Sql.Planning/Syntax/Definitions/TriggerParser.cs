@@ -90,9 +90,7 @@ internal static class TriggerParser
 
     private static WrittenExpression ParseCondition(TokenCursor tokens)
     {
-        var (start, condition) = (tokens.Offset, ColumnParser.ParseWritten(tokens, ExpressionParser.Parse));
-        if (!tokens.RoutineCallsFrom(start).IsEmpty)
-            throw SqlException.Unsupported("a function that is not built in, in the condition of a trigger,", start);
+        var condition = ColumnParser.ParseWritten(tokens, ExpressionParser.Parse);
         tokens.Expect(")");
         return condition;
     }

@@ -32,6 +32,11 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             return;
         }
 
+        if (actions.Any(static action => action is TableAction.DropColumn or TableAction.SetType))
+        {
+            TriggerPlanner.BindTexts(steps);
+        }
+
         List<TableAction> all = [.. actions];
         foreach (var pass in Enum.GetValues<Pass>())
         {

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Plans CREATE COLLATION and DROP COLLATION.</summary>
-internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+internal sealed class CollationPlanner(DefinitionCatalog catalog, DefinitionPlan plan)
 {
     public void Add(CollationStatement statement)
     {
@@ -15,25 +15,22 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, EvaluationCont
         }
 
         var drop = (DropCollationStatement)statement;
-        Drop([.. drop.Names.Select(name => FindOwn(name, drop.IfExists)).OfType<CollationSpec>().Distinct()], drop.Cascades, []);
+        Drop([.. drop.Names.Select(name => FindOwn(name, drop.IfExists)).OfType<CollationSpec>().Distinct()], drop.Cascades);
     }
 
-    /// <summary>Drops collations, and with CASCADE the columns that have them.</summary>
-    /// <param name="collations">The collations.</param>
-    /// <param name="cascades">Whether the statement has CASCADE.</param>
-    /// <param name="droppedSchemas">The schemas whose tables the statement drops anyway.</param>
-    public void Drop(List<CollationSpec> collations, bool cascades, List<string> droppedSchemas)
+    /// <summary>Drops collations, and with CASCADE their users.</summary>
+    public void Drop(List<CollationSpec> collations, bool cascades)
     {
-        var uses = collations.SelectMany(one => catalog.Objects.DependentsOf(ObjectId.OfCollation(one)).Select(use => (one.Name, use)))
-            .Where(one => !droppedSchemas.Contains(QualifiedNames.SchemaOf(one.use.Record.Spec.Name))).ToList();
-        uses.ForEach(one => plan.Cascade(one.use, $"collation {one.Name}", cascades, plan.Offset));
-        foreach (var table in uses.GroupBy(static one => one.use.Record.Spec.Name, static one => one.use.Column.Name))
+        foreach (var collation in collations)
         {
-            new AlterTablePlanner(new(new(catalog, catalog.InfoOf(table.Key).Spec, context), plan))
-                .Add([.. table.Select(column => new TableAction.DropColumn(false, new(column, IsQuoted: true, plan.Offset), true))]);
+            var id = ObjectId.OfCollation(collation);
+            plan.Losses.AddRange(
+                from user in catalog.Objects.DependentsOf(id).Select(static one => one.Record)
+                from use in ObjectUses.CollationsIn(user)
+                where ObjectId.OfCollation(use.Collation) == id
+                select new LostUse($"collation {collation.Name}", cascades, user, new(Record: 0, User: use.User, UserId: use.Id)));
+            Change(collation, exists: false);
         }
-
-        collations.ForEach(one => Change(one, exists: false));
     }
 
     private static CollationSpec SpecOf(string schema, string name, CollationOptions options)

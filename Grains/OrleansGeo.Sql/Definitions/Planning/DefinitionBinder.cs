@@ -16,6 +16,7 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
     private const int FreeNodes = 1_024;
 
     private readonly StoreCatalog _names = catalog.ForQueries();
+    private readonly List<LinkedCall> _sequenceCalls = [];
 
     /// <summary>The functions that the expressions so far have named. An index has their bodies instead of their calls.</summary>
     public List<ObjectLink> Functions { get; } = [];
@@ -48,9 +49,16 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
         return bound;
     }
 
-    /// <summary>Refuses a value for existing rows that reads the search path. DDL computes it with the path of a new session.</summary>
+    /// <summary>Refuses a value for existing rows that DDL cannot compute.</summary>
     public void CheckForExistingRows(Expression? value, int offset)
     {
+        // It computes one column after the other, and with the search path of a new session.
+        _sequenceCalls.AddRange(value?.Nodes().OfType<LinkedCall>().Where(static call => call.Link.Kind == LinkKind.Sequence) ?? []);
+        if (_sequenceCalls.Exists(ReadsValue) && !_sequenceCalls.TrueForAll(ReadsValue))
+        {
+            throw SequenceBinder.ReadsAndChanges(offset);
+        }
+
         if (catalog.Path.Key != SearchPath.Public.Key && value?.Contains(SessionFunctions.ReadsPath) == true)
         {
             throw SqlException.Unsupported("a value for existing rows that depends on the search path", offset);
@@ -63,31 +71,49 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
     {
         var statement = new BindingContext(_names, [], context) { IsForDefinition = true };
         var bound = SchemaExpressions.Bind(syntax, place, statement);
-        CheckForExistingRows(place.Kind == PlaceKind.Conversion ? bound : null, syntax.Offset);
-
-        // Nothing would keep the collation from being dropped.
-        if (_names.NamedCollations is not null)
+        if (place.IsOfIndex && bound.OwnCollations().Any())
         {
-            throw SqlException.Unsupported($"a collation of CREATE COLLATION in a {place.Name}", syntax.Offset);
+            throw SqlException.Unsupported($"a collation of CREATE COLLATION in an {place.Name}", syntax.Offset);
         }
 
         Functions.AddRange(statement.Routines.Select(call => LinkTo(call.Routine)));
-        return bound.RewriteUp(node => node switch
+        var linked = bound.RewriteUp(node => node switch
         {
             RoutineCall { Target: var target } call => new FunctionCall(
                 LinkTo(target.Routine), target.ParameterTypes,
-                target.Routine.Syntax.Parameters.Any(static one => one.Mode == ParameterMode.Variadic), call.Arguments, call.Type),
+                target.Routine.Syntax.Parameters.Any(static one => one.Mode == ParameterMode.Variadic), call.Arguments, call.Type)
+            {
+                Defaults = call.Defaults,
+            },
+            SequenceCall { Field: SequenceField.Lastval } => SequenceValue.Last,
             SequenceCall { Field: null, Arguments.IsEmpty: true } next => new NextValue(LinkTo(next)),
-            WaitingCall => throw SqlException.Unsupported($"currval, lastval or setval in a {place.Name}", syntax.Offset),
+            SequenceCall call => new SequenceValue(LinkTo(call), call.Arguments),
+            Call { Function.Name: "field", Arguments: [{ Type.Shape.Table: not null } row, Constant number] } =>
+                new RowField(LinkTo(row.Type.Shape!, (int)number.Value.AsInt64 - 1), [row], node.Type),
             _ => node,
         });
+        CheckForExistingRows(place.Kind == PlaceKind.Conversion ? linked : null, syntax.Offset);
+        return linked;
     }
+
+    private static bool ReadsValue(LinkedCall call) => call is SequenceValue { Arguments: [] };
 
     private static ObjectLink LinkTo(SequenceCall next)
     {
         var record = StoreCatalog.InfoOf(next.Table);
         return next.Table.IsSequence ? new(LinkKind.Sequence, record.Id, Part: 0, record.Spec.Name)
             : SerialLinks.To(record, record.Spec.Columns[next.Column].Name);
+    }
+
+    private ObjectLink LinkTo(RecordShape row, int position)
+    {
+        var record = row.Source is { } name && catalog.HasTable(name) ? catalog.InfoOf(name) : null;
+        if (record is null || TableFields.Of(record).FirstOrDefault(one => one.Name == row.Fields[position].Name) is not { } column)
+        {
+            throw SqlException.Unsupported("a field of a row of a system table, or of a column that the same statement creates,");
+        }
+
+        return new(LinkKind.Column, record.Identity, column.Id, column.Name);
     }
 
     private ObjectLink LinkTo(SqlRoutine routine) => new(

@@ -19,6 +19,9 @@ internal sealed class DefinitionPlan
     /// <summary>The objects that the statement drops. <see cref="DependentDrops"/> completes the plan from them.</summary>
     public List<ObjectDrop> Drops { get; } = [];
 
+    /// <summary>The same for the uses of the collations and indexes that it drops, which have no records.</summary>
+    public List<LostUse> Losses { get; } = [];
+
     /// <summary>The place in the text that the next steps come from.</summary>
     public int Offset { get; set; }
 

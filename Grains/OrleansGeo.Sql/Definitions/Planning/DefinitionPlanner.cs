@@ -68,7 +68,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
                 new TypeStatementPlanner(new(catalog, context, plan)).Add(ofType);
                 break;
             case CollationStatement ofCollation:
-                new CollationPlanner(catalog, context, plan).Add(ofCollation);
+                new CollationPlanner(catalog, plan).Add(ofCollation);
                 break;
             case SequenceStatement ofSequence:
                 new SequencePlanner(catalog, context, plan).Add(ofSequence);

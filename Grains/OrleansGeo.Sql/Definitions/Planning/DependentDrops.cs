@@ -10,6 +10,9 @@ namespace OrleansGeo.Sql;
 /// <param name="Part">The <see cref="ObjectUse.Part"/>.</param>
 internal sealed record ObjectDrop(TableDescriptor Record, bool Cascades, int Part = ObjectUse.Whole);
 
+/// <summary>A use of something that a statement drops, such as "collation german".</summary>
+internal sealed record LostUse(string Dropped, bool Cascades, TableDescriptor User, ObjectUse Use);
+
 /// <summary>
 /// Applies RESTRICT and CASCADE to the users of the <see cref="DefinitionPlan.Drops"/>, after all else is planned. It also adds the steps
 /// that drop views, routines and types. The planners of tables, columns and sequences add their own.
@@ -23,6 +26,8 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
     public void Add()
     {
+        plan.Losses.ForEach(Cascade);
+
         // The list grows by the users that are dropped.
         for (var i = 0; i < plan.Drops.Count; i++)
         {
@@ -35,7 +40,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
             var uses = catalog.Objects.UsesOf(drop.Record.Identity);
             foreach (var (user, use) in uses.Where(one => drop.Part == ObjectUse.Whole || one.Use.Part == drop.Part))
             {
-                Cascade(drop, user, use);
+                Cascade(new(ObjectUses.Describe(drop.Record, drop.Part), drop.Cascades, user, use));
             }
         }
 
@@ -69,8 +74,10 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
     private SortedSet<(UserKind Kind, int Id)> PartsOf(TableDescriptor record) =>
         _parts.GetValueOrDefault(record.Spec.Name) ?? (_parts[record.Spec.Name] = []);
 
-    private void Cascade(ObjectDrop drop, TableDescriptor user, ObjectUse use)
+    private void Cascade(LostUse loss)
     {
+        var (dropped, cascades, user, use) = loss;
+
         // An index has no id in a use, so its position stands for it.
         var mayHaveUsers = use.User is UserKind.Record or UserKind.Column or UserKind.Routine;
         int[] ids = use.User == UserKind.Index
@@ -85,11 +92,10 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
         PartsOf(user).UnionWith(ids.Select(id => (use.User, id)));
         var name = ObjectUses.DescribeUser(user, use);
-        if (!drop.Cascades)
+        if (!cascades)
         {
             throw new SqlException(
-                SqlStates.DependentObjects,
-                $"cannot drop {ObjectUses.Describe(drop.Record, drop.Part)} because {name} depends on it; use CASCADE to drop that too",
+                SqlStates.DependentObjects, $"cannot drop {dropped} because {name} depends on it; use CASCADE to drop that too",
                 plan.Offset);
         }
 

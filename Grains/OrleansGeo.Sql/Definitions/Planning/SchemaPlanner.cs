@@ -132,7 +132,7 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
         }
 
         plan.Notices.AddRange(collations.Select(static one => $"drop cascades to collation {one.Name}"));
-        new CollationPlanner(catalog, context, plan).Drop(collations, cascades, schemas.ConvertAll(static one => one.Text));
+        new CollationPlanner(catalog, plan).Drop(collations, cascades);
     }
 
     private void Change(Identifier name, bool exists, string? comment = null) =>

@@ -31,7 +31,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         var (after, retype) = (table.Spec, TableExpressions.WithTypesOf(table.Spec));
         table.Spec = TableExpressions.Map(after, one =>
         {
-            var next = one.Kind == PlaceKind.Default ? one : TableExpressions.Follow(one, before, after, retype);
+            var next = one.Kind is PlaceKind.Default or PlaceKind.Condition ? one : TableExpressions.Follow(one, before, after, retype);
 
             // A node of the previous release would test the rows with the former text.
             Rewrite.IsNeeded |= one.Tree is null && next != one;
@@ -224,6 +224,8 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         var rest = table.Spec.Indexes.RemoveAll(index => index.Name == name);
         ForeignKeySteps.DropDependents(this, table.Spec with { Indexes = rest }, $"index {name}", cascades);
+        plan.Losses.AddRange(table.Catalog.Objects.UsesOf(Before.Identity).Where(one => one.Use.Index == name)
+            .Select(one => new LostUse($"index {name}", cascades, one.User, one.Use)));
         plan.Add(DropOf(table.Spec.Indexes.First(index => index.Name == name)) with { Excuse = excuse });
         table.Spec = table.Spec with { Indexes = rest };
     }

@@ -91,7 +91,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private void RequireUnused()
     {
         var id = steps.Before.ColumnIds.ElementAtOrDefault(steps.Before.IndexOf(_column.Name));
-        var uses = steps.Table.Catalog.Objects.UsesOf(steps.Before.Identity).Where(one => !ObjectUses.IsOfSerial(one.Use, steps.Before));
+        var uses = steps.Table.Catalog.Objects.UsesOf(steps.Before.Identity).Where(static one => !one.Use.IsOfSerial);
         if (uses.FirstOrDefault(one => one.Use.Part == id) is ({ } user, var use))
         {
             throw new SqlException(

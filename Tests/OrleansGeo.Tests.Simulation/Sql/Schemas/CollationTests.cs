@@ -79,7 +79,7 @@ public sealed class CollationTests
             0A000 CREATE INDEX ON users (lower(name))
             0A000 CREATE UNIQUE INDEX ON t (plain COLLATE ci)
             0A000 CREATE UNIQUE INDEX ON t (k COLLATE "C")
-            0A000 ALTER TABLE t ADD CHECK (plain COLLATE ci <> 'a')
+            0A000 CREATE INDEX ON t (plain) WHERE plain COLLATE ci <> 'a'
             0A000 SELECT name ~* 'a' FROM users
             0A000 SELECT name ~ '\w' FROM users
             0A000 CREATE TABLE words (w text COLLATE "C" CHECK (w ~ '^\w+$'))

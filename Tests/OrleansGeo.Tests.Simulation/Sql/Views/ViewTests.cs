@@ -28,16 +28,7 @@ public sealed class ViewTests
     [Fact]
     [Long]
     public void Unsupported_views_are_refused() => new LockStory().Host.Expect($"""
-        ok {Create}; CREATE SEQUENCE s; CREATE COLLATION own (provider = icu, locale = 'und')
-        0A000 CREATE VIEW w AS SELECT nextval('s')
-        0A000 CREATE VIEW w AS SELECT * FROM s
-        0A000 CREATE VIEW w AS SELECT * FROM items FOR UPDATE
-        0A000 CREATE VIEW w AS SELECT 'items'::regclass
-        0A000 CREATE VIEW w AS SELECT 'a' COLLATE own
-        0A000 CREATE VIEW w AS SELECT (items).* FROM items
-        0A000 CREATE VIEW w AS SELECT items FROM items
-        0A000 CREATE VIEW w AS SELECT (SELECT items FROM items).n
-        0A000 CREATE VIEW w AS SELECT * FROM unnest(ARRAY(SELECT items FROM items))
+        ok {Create}
         0A000 CREATE VIEW w AS SELECT 1 WHERE EXISTS (SELECT * FROM (items a CROSS JOIN items b) j)
         0A000 CREATE VIEW w WITH (security_barrier) AS SELECT 1
         0A000 CREATE OR REPLACE VIEW v AS SELECT * FROM v
@@ -150,13 +141,15 @@ public sealed class ViewTests
         Ok(story.Finish(replaced));
     }
 
-    [Fact]
+    [Theory]
     [Long]
-    public void A_lock_through_a_view_holds_the_row_of_its_table()
+    [InlineData("", "FOR UPDATE")]
+    [InlineData("FOR UPDATE", "")]
+    public void A_lock_through_a_view_holds_the_row_of_its_table(string inView, string inQuery)
     {
         var story = new LockStory();
-        Ok(story.Host.Define(Create));
-        story.Begin(Europe, Serializable, "SELECT * FROM v WHERE id = 1 FOR UPDATE");
+        Ok(story.Host.Define($"{Create} {inView}"));
+        story.Begin(Europe, Serializable, $"SELECT * FROM v WHERE id = 1 {inQuery}");
 
         Assert.Equal("55P03", story.Send(story.Connect(1), "BEGIN; SELECT * FROM items WHERE id = 1 FOR UPDATE NOWAIT"));
     }

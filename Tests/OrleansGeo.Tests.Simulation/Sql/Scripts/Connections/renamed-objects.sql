@@ -128,7 +128,6 @@ INSERT INTO items (n) VALUES (50) RETURNING *;
 SELECT count(*) FROM pg_class WHERE relname IN ('items_twice', 'sums');
 > count: bigint
 > 0
--- refused: 0A000
 START TRANSACTION; CREATE VIEW texts AS SELECT twice(t) FROM items; ALTER FUNCTION twice RENAME TO repeated; ROLLBACK;
 > START TRANSACTION
 > CREATE VIEW

@@ -167,24 +167,21 @@ DROP FUNCTION f CASCADE; SELECT tgname FROM pg_trigger; UPDATE u SET n = 0, b = 
 > 0
 > 0
 > UPDATE 2
--- A stored expression finds an enum only among the columns of its table.
+-- An expression can name an enum that no column has.
 CREATE TABLE named (t text, m state, other state); CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
 > CREATE TABLE
 > CREATE FUNCTION
 CREATE TRIGGER skip BEFORE INSERT ON named FOR EACH ROW WHEN (NEW.t::state = 'sad') EXECUTE FUNCTION f(); ALTER TABLE named DROP other;
 > CREATE TRIGGER
 > ALTER TABLE
--- refused: 0A000
 START TRANSACTION; ALTER TABLE named DROP m; ROLLBACK;
 > START TRANSACTION
 > ALTER TABLE
 > ROLLBACK
--- refused: 0A000
 START TRANSACTION; ALTER TABLE named ALTER m TYPE text; ROLLBACK;
 > START TRANSACTION
 > ALTER TABLE
 > ROLLBACK
--- refused: 0A000
 START TRANSACTION; ALTER TABLE named ALTER m TYPE int USING 1; ROLLBACK;
 > START TRANSACTION
 > ALTER TABLE

@@ -391,7 +391,6 @@ CREATE OR REPLACE TRIGGER placed BEFORE INSERT ON own FOR EACH ROW EXECUTE FUNCT
 > n: integer
 > 8
 > INSERT 0 1
--- refused: 0A000
 CREATE FUNCTION bounds() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''%'', array_dims(TG_ARGV); END';
 > CREATE FUNCTION
 -- refused: 0A000

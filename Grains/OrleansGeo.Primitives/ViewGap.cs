@@ -1,0 +1,17 @@
+namespace OrleansGeo.Primitives;
+
+/// <summary>What fills a gap in the stored query of a view. The numbers are stored.</summary>
+public enum ViewGap : byte
+{
+    /// <summary>The name of a table, view, sequence, function or type.</summary>
+    Name = 1,
+
+    /// <summary>The name of a relation inside the quotes of a literal, as in <c>nextval('s')</c> and <c>'orders'::regclass</c>.</summary>
+    Regclass,
+
+    /// <summary>The name of one column, as the field of a row.</summary>
+    Field,
+
+    /// <summary>An alias for each column of a table, after a function in FROM that returns its rows.</summary>
+    Fields,
+}
