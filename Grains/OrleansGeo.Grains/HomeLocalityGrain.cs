@@ -8,7 +8,7 @@ namespace OrleansGeo.Grains;
 
 /// <summary>
 /// Executes a whole request in the region of its rows, so that it crosses the wide-area network once. <see cref="RequestHomes"/> on the
-/// called node chooses this grain, and <see cref="ForwardedRequest"/> does the work here.
+/// called node chooses this grain, and <see cref="OrleansGeo.Hosting.ForwardedRequest"/> does the work here.
 /// </summary>
 [OnNode]
 [Reentrant]

@@ -27,6 +27,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private readonly OperationServices _operations;
     private readonly ClusterServices _cluster;
     private readonly RowRequestUse _rowUse;
+    private readonly RunningRequests _running;
 
     public Gateway(IGatewayHost host, NodeMemory? memory = null)
     {
@@ -37,7 +38,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         var own = new OwnStore(this);
         _operations = new(_core, _rows, catalog, own, _handlers);
         _cluster = new(_core, _rows, catalog, _operations, _handlers);
-        _rowUse = new(_core);
+        (_rowUse, _running) = (new(_core), new(_core.Memory));
         new SqlServices(_core, _rows, own, () => Log).AddTo(_handlers);
     }
 
@@ -84,12 +85,51 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     public void RunLocalJobs() => _operations.Runner.RunOnEveryNode();
 
+    /// <summary>Admits and executes a request. It is retried if it has used an outdated schema, unless another node does that.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<GeoResult<T>> ExecuteAsync<TRequest, T>(
+        RequestState scope, TRequest request, Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute)
+        where TRequest : notnull
+        where T : class
+    {
+        using var permit = _running.Admit(scope, request);
+        if (permit.Refusal is { } refusal)
+        {
+            return scope.Fail<T>(refusal);
+        }
+
+        using var listed = _core.Requests.Add(scope, request);
+        scope.Whole.Answers.BeginChargingFor(request, _core.Memory);
+        try
+        {
+            GeoResult<T> result;
+            do
+            {
+                result = await execute(scope, request);
+                if (scope.Whole.RowsToRemove is not null)
+                {
+                    result = await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+                }
+            }
+            while (scope.ForwardedAs is null && await _core.FollowSchemaAsync(scope, result.Error));
+            return result;
+        }
+        catch (OutOfMemoryException) when (permit.Count is not null)
+        {
+            return scope.Fail<T>(RunningRequests.OutOfMemory);
+        }
+        finally
+        {
+            scope.Whole.Answers.Release();
+        }
+    }
+
     async Task<bool> INodeGateway.RefreshSystemAsync() =>
         await _core.RefreshSystemAsync(new(_host, RequestOptions.Default, HlcTimestamp.Zero, CancellationToken.None)) is null;
 
     Task<RangeOutcome> INodeGateway.AnswerAsync(RangeId home, RangeOperation operation, Activity? span) => operation switch
     {
-        RangeOperation.Forward forward => new ForwardedRequest(_core, _handlers, _rows.Removal, forward, span).RunAsync(home),
+        RangeOperation.Forward forward => new ForwardedRequest(this, _core, forward, span).RunAsync(home),
         RangeOperation.AskGateway ask => AnswerEncodedAsync(ask.Request, AnswerPeerAsync),
         RangeOperation.BackupWork work => AnswerEncodedAsync(work.Request, _operations.Backups.Worker.AnswerAsync),
         RangeOperation.FindLockOwners owners => Task.FromResult<RangeOutcome>(_core.Locks.Find(owners)),
@@ -163,25 +203,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
             scope.Deadline.AllowProlonging(options.Timeout);
         }
 
-        using var listed = _core.Requests.Add(scope, request);
-        GeoResult<T> result;
-        scope.Whole.Answers.BeginChargingFor(request, _core.Memory);
-        try
-        {
-            do
-            {
-                result = await execute(scope, request);
-                if (scope.Whole.RowsToRemove is not null)
-                {
-                    result = await _rows.Removal.RemoveBeforeAnswerAsync(scope, result);
-                }
-            }
-            while (await _core.FollowSchemaAsync(scope, result.Error));
-        }
-        finally
-        {
-            scope.Whole.Answers.Release();
-        }
+        var result = await ExecuteAsync(scope, request, execute);
 
         // A read that finds no row has cost the same.
         if (result.Error is null or { Kind: GeoErrorKind.NotFound })

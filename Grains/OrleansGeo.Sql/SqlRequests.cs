@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 using OrleansGeo.Wire;
@@ -29,6 +30,14 @@ internal sealed class SqlRequests(SqlServices sql)
         return RequestIds.Hash(bytes.Written);
     }
 
+    private static RequestName NameOf(ExecuteSql request, string idempotencyKey, int position, ImmutableArray<byte> hash) =>
+        IdempotencyTable.NameOf(RequestIds.FromKey(request.Database, idempotencyKey, position), hash);
+
+    private static PartRequest RequestOf(RequestState scope, ExecuteSql request, ScriptPart part, ImmutableArray<byte>? hash) => new(
+        scope, request, part,
+        part.MayChange && scope.Options.IdempotencyKey is { } key ? NameOf(request, key, part.First, hash ?? HashOf(request.Sql))
+            : RequestName.None);
+
     private async Task<GeoResult<SqlResults>> ParseAndRunAsync(RequestState scope, ExecuteSql request)
     {
         try
@@ -46,7 +55,7 @@ internal sealed class SqlRequests(SqlServices sql)
 
             var running = scope.Options.IdempotencyKey is { } key && parts.Any(static part => part.MayChange || part.NeedsDraft)
                 ? RunOnceAsync(scope, request, parts, key)
-                : RunPartsAsync(scope, request, parts, static _ => RequestName.None);
+                : RunPartsAsync(scope, request, parts, hash: null);
             return ParserNotices.AddTo(await running, parts);
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Sql.Text) is { } error)
@@ -87,22 +96,26 @@ internal sealed class SqlRequests(SqlServices sql)
             hash = await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
         }
 
-        return await sql.Rows.Idempotency.RunAsync(
-            scope, NameAt(0), () => RunPartsAsync(scope, request, parts, part => part.MayChange ? NameAt(part.First) : RequestName.None));
-
-        RequestName NameAt(int position) => IdempotencyTable.NameOf(RequestIds.FromKey(request.Database, idempotencyKey, position), hash);
+        var name = NameOf(request, idempotencyKey, position: 0, hash);
+        return await sql.Rows.Idempotency.RunAsync(scope, name, () => RunPartsAsync(scope, request, parts, hash));
     }
 
     private async Task<GeoResult<SqlResults>> RunPartsAsync(
-        RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, Func<ScriptPart, RequestName> nameOf)
+        RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, ImmutableArray<byte>? hash)
     {
         var results = ImmutableArray.CreateBuilder<SqlResult>();
         var (done, unrecorded) = (default(GeoResult<SqlResults>), default(GeoResult<SqlResults>));
         var (executed, completed, bytes) = (0, 0, 0L);
-        foreach (var part in parts)
+        foreach (var parsed in parts)
         {
-            var meter = new WorkMeter(_core, scope);
-            done = await RunPartAsync(new(scope, request, part, nameOf(part)), results, bytes);
+            var (part, meter) = (parsed, new WorkMeter(_core, scope));
+            done = await RunPartAsync(RequestOf(scope, request, part, hash), results, bytes);
+            if (StatementRestart.Of(done.Error) is { Needs: StatementNeeds.Transaction } && !part.MayChange && request.Changes)
+            {
+                part = part with { Needs = StatementNeeds.Transaction };
+                done = await RunPartAsync(RequestOf(scope, request, part, hash), results, bytes);
+            }
+
             sql.Truncations.Add(scope, request.Database, part, done.Error);
             var succeeded = done.Value?.Items ?? [];
             meter.Count(sql.Statements, request.Database, part.Statements.AsSpan(), static one => one.Fingerprint, succeeded.AsSpan());

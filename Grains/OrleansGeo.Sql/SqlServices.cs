@@ -85,23 +85,21 @@ internal sealed class SqlServices
     public void AddTo(RequestHandlers handlers)
     {
         new StatisticsRequests(Core, Rows.Catalog, Statements).AddTo(handlers);
-        var running = new RunningRequests(Memory);
-        handlers.AddPooled("sql", running.Limit<ExecuteSql, SqlResults>(new SqlRequests(this).ExecuteAsync));
+        handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);
         SessionQueries.AddTo(handlers, Core, Connections, _pids);
         var (resets, lookups) = (new PoolResets(this), new LookupBatches(this));
-        handlers.AddPooled("sql-batch", running.Limit<ExecuteSqlBatch, SqlBatchAnswer>(
-            (scope, request) => request.Batch.IsReset ? resets.RunAsync(scope, request)
-                : lookups.Take(scope, request) is { } lookup ? lookups.RunAsync(scope, request, lookup)
-                : new BatchRun(this, scope, request).RunAsync(),
-            isAdmitted: static request => MayHaveLocks(request.Batch.Session)));
+        handlers.AddPooled("sql-batch", (RequestState scope, ExecuteSqlBatch request) => request.Batch switch
+        {
+            { Session.Link: null } => new(scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(SqlSessionLink.Missing))),
+            { IsReset: true } => resets.RunAsync(scope, request),
+            _ when lookups.Take(scope, request) is { } lookup => lookups.RunAsync(scope, request, lookup),
+            _ => new BatchRun(this, scope, request).RunAsync(),
+        });
         handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
-        handlers.AddPooled("sql-step", running.Limit<StepSqlBlock, SqlStepAnswer>(
-            Blocks.AnswerAsync, static request => request.Step.Number > 0));
-        handlers.AddPooled("sql-step", running.Limit<StepSqlBlockWithReads, SqlStepAnswer>(
-            Blocks.AnswerWithReadsAsync, static request => request.Step.Number > 0));
-        handlers.AddPooled("sql-describe", running.Limit<DescribeSql, SqlDescription>(
-            Descriptions.DescribeAsync, isAdmitted: static request => MayHaveLocks(request.Session)));
+        handlers.Add<StepSqlBlock, SqlStepAnswer>("sql-step", Blocks.AnswerAsync);
+        handlers.Add<StepSqlBlockWithReads, SqlStepAnswer>("sql-step", Blocks.AnswerWithReadsAsync);
+        handlers.Add<DescribeSql, SqlDescription>("sql-describe", Descriptions.DescribeAsync);
     }
 
     /// <summary>
@@ -129,7 +127,4 @@ internal sealed class SqlServices
             _log()?.Changed(new(operation, target, error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
         }
     }
-
-    private static bool MayHaveLocks(SqlSession session) =>
-        session is { Block: { Transaction: not null } or { TableLocks: not null } } or { Link.HasAdvisoryLocks: true };
 }

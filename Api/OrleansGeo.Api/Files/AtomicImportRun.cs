@@ -36,7 +36,7 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
     // Its block must take locks, and may wait for the users of the table for the time of a step.
     private SqlSession _session = new("", SqlSession.NoSettings.Add("lock_timeout", $"{(long)FileSteps.LimitOf(http).TotalMilliseconds}"))
     {
-        IsInProcess = true,
+        Link = SqlSessionLink.WithoutConnection(),
         NeedsLocks = true,
     };
 
@@ -92,6 +92,7 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
         error = error.Kind == GeoErrorKind.OutcomeUnknown ? new(GeoErrorKind.RegionUnavailable, "node-unreachable", "a node did not answer")
             : error.Facts?.GetValueOrDefault(SqlFacts.State) == PostgresError.LockNotAvailable
                 ? new(GeoErrorKind.DeadlineExceeded, "deadline-exceeded", "other transactions have used the table for too long")
+            : error.Code == SqlSessionLink.Missing.Code ? error with { Field = Option }
             : error.Field == "sql" ? error with { Code = RefusedCode, Field = "body" }
             : error;
         return error with { Detail = $"{error.Detail.TrimEnd('.')}. Nothing was written." };
@@ -127,12 +128,6 @@ internal sealed class AtomicImportRun(HttpContext http, IGeoStore store, TableIn
 
     private async Task<GeoError?> CopyAsync(RowFile file)
     {
-        // The rows of a piece do not reach a node in another process.
-        if (!_session.IsInProcess)
-        {
-            return Refusal.NotSupported(Option, "This server has no node of its own. Send an atomic import to a node");
-        }
-
         await foreach (var piece in PiecesOfAsync(file))
         {
             if (await AwaitPieceAsync() is { } error)

@@ -29,6 +29,7 @@ internal sealed class MessageLoop : IDisposable
         (_steps, _copyPieceBytes) = (new(limits, caller.Memory.Kept), limits.CopyPieceBytes);
         _extended = new(_steps, session, writer);
         session.Link.Port = _cursors = new(_steps, _extended, session, writer, folder, caller, limits);
+        session.Link.FindParsed = _steps.FindDescribed;
         session.OnEncoding += _ => _steps.FollowEncoding();
     }
 
@@ -298,12 +299,6 @@ internal sealed class MessageLoop : IDisposable
 
     private async ValueTask SendPiecesAsync(PendingCopy copy, ReadOnlyMemory<byte> rest)
     {
-        if (!_session.IsBesideNode)
-        {
-            await EndCopyAsync(copy, PendingCopy.TooLarge);
-            return;
-        }
-
         for (; !rest.IsEmpty; rest = rest[copy.Add(rest.Span, _copyPieceBytes)..])
         {
             if ((await _session.ExecuteAsync([copy.Take(hasMore: true)], endsImplicitBlock: false)).Error is { } error)

@@ -11,11 +11,6 @@ internal sealed class PendingCopy(SqlCommand command, Portal? portal)
     private byte[] _data = [];
     private int _pieces;
 
-    /// <summary>The error for a port that cannot send pieces, because its node is in another process.</summary>
-    public static GeoError TooLarge { get; } = PostgresError.Of(
-        PostgresError.LimitExceeded,
-        $"a COPY through a server without a node can have {SqlCopyData.BytesMax >> 20} MiB of data; connect to a node, or divide it");
-
     public Portal? Portal => portal;
 
     public int Bytes { get; private set; }

@@ -115,6 +115,10 @@ internal sealed partial class PendingSteps(PostgresLimits limits, MemoryShare ke
     /// <summary>Marks a portal as confirmed when the server answers its Bind, and stores the current number of savepoints.</summary>
     public void Confirm(Portal portal) => (portal.IsConfirmed, portal.Savepoints) = (true, _savepoints);
 
+    /// <summary>Returns a named statement, or null. It has its description once the messages before its Parse have run.</summary>
+    public SqlPreparedStatement? FindDescribed(string name) =>
+        _statements.Find(name) is { Description: { } description } statement ? new(statement.Text, description) : null;
+
     /// <summary>Drops the statements and portals that an executed statement has ended.</summary>
     public void Follow(SqlResult result)
     {

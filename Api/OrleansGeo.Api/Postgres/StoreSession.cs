@@ -18,7 +18,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     private readonly Lock _lock = new();
     private readonly SettingsMemory _settingsMemory = new();
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
-    private SqlSession _session = start with { IsInProcess = true };
+    private SqlSession _session = start;
     private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
 
     private CancellationTokenSource? _running;
@@ -37,9 +37,6 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     /// <summary>The approximate memory of its settings.</summary>
     public long SettingsBytes => _settingsMemory.BytesOf(_session);
-
-    /// <summary>True if its node is in this process, and so gets the properties of a batch that are not encoded.</summary>
-    public bool IsBesideNode => Link.Pid != 0;
 
     /// <summary>True while a transaction is open, with or without BEGIN.</summary>
     public bool HasBlock => _session.Block is not null;
@@ -73,8 +70,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
     {
-        // A node in another process does not see the link, so it would not stop at the end of the transaction.
-        Link.IsInLastTransaction = caller.CheckCredential(HasBlock && IsBesideNode, _hasExecuted);
+        Link.IsInLastTransaction = caller.CheckCredential(HasBlock, _hasExecuted);
         _hasExecuted = true;
         var refusal = caller.BeginRequest();
         try

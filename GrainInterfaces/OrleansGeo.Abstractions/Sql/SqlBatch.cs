@@ -13,6 +13,10 @@ internal sealed record SqlCommand(string Text, ImmutableArray<Datum> Parameters,
     /// <summary>The oids of the columns as they were described to the client; empty if they were not. Others are refused.</summary>
     public ImmutableArray<int> ResultTypes { get; init; } = [];
 
+    /// <inheritdoc cref="SqlConnection.ArgumentTypes"/>
+    [NotEncoded]
+    public ImmutableArray<int> ArgumentTypes { get; init; } = [];
+
     /// <summary>True for a simple query. Other commands must not have several statements.</summary>
     public bool IsSimple { get; init; }
 
@@ -23,7 +27,7 @@ internal sealed record SqlCommand(string Text, ImmutableArray<Datum> Parameters,
     public SqlCopyData? CopyData { get; init; }
 }
 
-/// <summary>The bytes that a client has sent for a COPY. Only a connection in the process of its node can send them in pieces.</summary>
+/// <summary>The bytes that a client has sent for a COPY.</summary>
 [Encoded]
 internal sealed record SqlCopyData(ImmutableArray<byte> Bytes)
 {

@@ -38,11 +38,7 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     [NotEncoded]
     public SqlSequenceValues? Sequences { get; init; }
 
-    /// <summary>True if the connection is in the process of its node. Only then do the properties that are not encoded arrive.</summary>
-    [NotEncoded]
-    public bool IsInProcess { get; init; }
-
-    /// <summary>Its link to the node; null if it has none. Advisory locks need it.</summary>
+    /// <summary>Its link to the node of its connection. Null on another node, which only describes statements for it.</summary>
     [NotEncoded]
     public SqlSessionLink? Link { get; init; }
 
@@ -63,7 +59,7 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
     public MergedSettings? Merged { get; init; }
 
     /// <summary>False if its block certainly sees the same tables as other sessions.</summary>
-    public bool MayHaveDraft => Block is { Transaction: not null } block && (IsInProcess ? block.HasDraft : block.HasWritten);
+    public bool MayHaveDraft => Block is { Transaction: not null, HasDraft: true };
 
     public SqlSessionStatus Status => Block switch
     {
@@ -142,7 +138,7 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
     /// <summary>Null unless it has executed LOCK TABLE.</summary>
     public SqlTableLocks? TableLocks { get; init; }
 
-    /// <summary>The microseconds of now() after <see cref="BeganUnixMs"/>. Zero in a session without a link, which is encoded.</summary>
+    /// <summary>The microseconds of now() after <see cref="BeganUnixMs"/>.</summary>
     [NotEncoded]
     public int BeganMicros { get; init; }
 
@@ -151,6 +147,7 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
         new(user, settings, BeganUnixMs, command.ParameterTypes, command.BinaryColumns)
         {
             ResultTypes = command.ResultTypes,
+            ArgumentTypes = command.ArgumentTypes,
             NowMicros = BeganMicros,
         };
 

@@ -12,8 +12,16 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
     private volatile bool _hasTransferred;
     private long _transferSeenAt = long.MinValue;
 
+    /// <summary>The error for a batch from another process, which cannot have a link.</summary>
+    public static GeoError Missing { get; } = new GeoError(
+        GeoErrorKind.Unprocessable, "not-supported", "this server has no node in its process; connect to a node",
+        Facts: SqlSession.NoSettings.Add(SqlFacts.State, "0A000"));
+
     /// <summary>The statements of PREPARE, by their names; null before the first. Used on the node's thread.</summary>
     public Dictionary<string, SqlPreparedStatement>? Prepared { get; set; }
+
+    /// <summary>Finds a statement that the client has prepared through the protocol. The node calls it during a batch.</summary>
+    public Func<string, SqlPreparedStatement?>? FindParsed { get; set; }
 
     /// <summary>The memory of <see cref="Prepared"/>.</summary>
     public long PreparedBytes { get; set; }
@@ -66,6 +74,9 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
 
     /// <summary>The reason why the node has ended the session; null if it has not.</summary>
     public GeoError? Ending => _ending;
+
+    /// <summary>Returns the link of a session that nothing can cancel or end.</summary>
+    public static SqlSessionLink WithoutConnection() => new(0, static () => { }, static () => { });
 
     public static long KeyOf(int pid, int secret) => ((long)pid << 32) | (uint)secret;
 
@@ -122,5 +133,5 @@ internal sealed class SqlSessionLink(int secret, Action onCancel, Action onEnd)
 [Encoded]
 internal sealed record SqlAdvisoryClaim(int Node, long Session, int Epoch, long Statement);
 
-/// <summary>A statement of PREPARE, with the types that it had then.</summary>
+/// <summary>A prepared statement, with the types that it had then.</summary>
 internal sealed record SqlPreparedStatement(string Text, SqlDescription Description);

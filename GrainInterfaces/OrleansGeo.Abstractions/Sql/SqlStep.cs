@@ -27,6 +27,17 @@ internal sealed record SqlConnection(
     [NotEncoded]
     public SqlAdvisoryClaim? Advisory { get; init; }
 
+    /// <summary>True if the session has sent the statement as a write because its code writes, although its text shows no call.</summary>
+    [NotEncoded]
+    public bool MayWrite { get; init; }
+
+    /// <summary>
+    /// The oids of the values that were computed for an EXECUTE, which the binder converts to the types of the parameters; else empty.
+    /// Zero stands for the type of the parameter.
+    /// </summary>
+    [NotEncoded]
+    public ImmutableArray<int> ArgumentTypes { get; init; } = [];
+
     /// <summary>The microseconds of now() after <see cref="NowUnixMs"/>. From cluster version 4.</summary>
     [NotEncoded]
     public int NowMicros { get; init; }

@@ -29,8 +29,10 @@ internal static partial class StoreCodec
     private const byte WithCurrentValues = 2;
     private const byte WithAdvisoryClaim = 7;
 
-    // The flag before the microseconds of now(). One of the other forms of a connection follows. Older builds refuse it.
+    // The flags of further properties, in this order. One of the other forms of a connection follows. Older builds refuse them.
     private const byte WithMicros = 8;
+    private const byte WithWrites = 9;
+    private const byte WithArgumentTypes = 10;
 
     private const byte GlobalEverywhere = 3;
     private const byte GlobalExcept = 4;
@@ -149,6 +151,17 @@ internal static partial class StoreCodec
             writer.WriteInt32(connection.NowMicros);
         }
 
+        if (connection is { MayWrite: true })
+        {
+            writer.WriteByte(WithWrites);
+        }
+
+        if (connection is { ArgumentTypes: [_, ..] types })
+        {
+            writer.WriteByte(WithArgumentTypes);
+            writer.WriteList(types, static (writer, oid) => writer.WriteInt32(oid));
+        }
+
         if (connection?.Advisory is { } claim)
         {
             writer.WriteByte(WithAdvisoryClaim);
@@ -172,13 +185,13 @@ internal static partial class StoreCodec
     public static SqlConnection? ReadOptionalConnection(ref CodecReader reader)
     {
         var form = reader.ReadByte();
-        if (form != WithMicros)
-        {
-            return ReadConnectionOfForm(ref reader, form);
-        }
-
-        var micros = reader.ReadInt32();
-        return ReadConnectionOfForm(ref reader, reader.ReadByte()) is { } connection ? connection with { NowMicros = micros } : null;
+        (var micros, form) = form == WithMicros ? (reader.ReadInt32(), reader.ReadByte()) : (0, form);
+        (var mayWrite, form) = form == WithWrites ? (true, reader.ReadByte()) : (false, form);
+        (var types, form) = form == WithArgumentTypes ? (reader.ReadList(static (ref reader) => reader.ReadInt32()), reader.ReadByte())
+            : (ImmutableArray<int>.Empty, form);
+        return ReadConnectionOfForm(ref reader, form) is { } connection
+            ? connection with { NowMicros = micros, MayWrite = mayWrite, ArgumentTypes = types }
+            : null;
     }
 
     private static SqlConnection? ReadConnectionOfForm(ref CodecReader reader, byte form) => form switch

@@ -85,7 +85,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         {
             Caller = options.Source?.Caller,
             IsBulk = IsBulk(request),
-            MayUseCallersThread = request is ExecuteSqlBatch { Batch.Session.IsInProcess: true },
+            MayUseCallersThread = request is ExecuteSqlBatch { Batch.Session.Link: not null },
         });
 
     private Task<GeoResult<T>> PostAsync<T>(Pending<T> pending)

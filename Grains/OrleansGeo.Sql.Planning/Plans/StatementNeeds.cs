@@ -28,13 +28,23 @@ internal enum StatementNeeds
 
     /// <summary>The timestamp for pg_export_snapshot. The transaction provides it.</summary>
     ExportedSnapshot = 64,
+
+    /// <summary>A transaction in which its code can read and write tables, and a caller that treats it as a write.</summary>
+    Transaction = 128,
+
+    /// <summary>The open cursors of the session, and the values to which RESET returns.</summary>
+    SessionFacts = 256,
 }
 
 /// <summary>Finds the <see cref="StatementNeeds"/> of a bound statement, including those of its views and inlined functions.</summary>
 internal static class PlanNeeds
 {
+    public const string Cursors = "pg_cursors";
+
     public static StatementNeeds Of(IEnumerable<PlanNode> nodes) =>
-        nodes.SelectMany(static node => node.Expressions()).Aggregate(StatementNeeds.None, static (all, one) => all | OfTree(one));
+        nodes.Aggregate(StatementNeeds.None, static (all, node) => node.Expressions().Aggregate(
+            node is SystemScanNode { Table.Name: Cursors } ? all | StatementNeeds.SessionFacts : all,
+            static (needs, one) => needs | OfTree(one)));
 
     private static StatementNeeds OfTree(Expression tree)
     {

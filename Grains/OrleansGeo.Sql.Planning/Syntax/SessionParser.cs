@@ -176,10 +176,11 @@ internal static class SessionParser
     {
         const string Select = "SELECT";
         var (name, start) = (tokens.TakeName(), tokens.Offset);
-        var execute = new Execute(name, tokens.At("(") ? tokens.TakeListInParentheses(ExpressionParser.Parse) : []);
-        if (tokens.RoutineCallsFrom(start).IsEmpty && tokens.SequenceCallsFrom(start).IsEmpty)
-            return execute;
-        return execute with { ArgumentQuery = ($"{Select} {tokens.TextFrom(start)[1..^1]}", start - Select.Length) };
+        return !tokens.At("(") ? new(name, []) : new(name, tokens.TakeListInParentheses(ExpressionParser.Parse))
+        {
+            ArgumentQuery = ($"{Select} {tokens.TextFrom(start)[1..^1]}", start - Select.Length),
+            HasCalls = !tokens.RoutineCallsFrom(start).IsEmpty || !tokens.SequenceCallsFrom(start).IsEmpty,
+        };
     }
 
     private static Cleanup ParseDeallocate(TokenCursor tokens)

@@ -46,11 +46,11 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
 
     public sealed record Execute(Identifier Name, ImmutableArray<ExpressionSyntax> Arguments) : SessionStatement("EXECUTE")
     {
-        /// <summary>
-        /// A query for the arguments, if they call a user's function or use a sequence; else null. An index in its text plus
-        /// <c>Start</c> is the index in the text of the statement.
-        /// </summary>
-        public (string Text, int Start)? ArgumentQuery { get; init; }
+        /// <summary>A query for the arguments. An index in its text plus <c>Start</c> is the index in the text of the statement.</summary>
+        public (string Text, int Start) ArgumentQuery { get; init; }
+
+        /// <summary>True if the arguments call a user's function or use a sequence.</summary>
+        public bool HasCalls { get; init; }
     }
 
     /// <summary>FETCH or MOVE.</summary>

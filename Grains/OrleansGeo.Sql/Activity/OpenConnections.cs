@@ -31,7 +31,7 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
         && (one.IsActive
             || (one.State.Session.Block is not null && core.Host.Time.GetElapsedTime(one.IdleSince) <= GeoLimits.IdleTimeoutMax)));
 
-    /// <summary>Records that a batch begins. Returns null if its connection is in another process.</summary>
+    /// <summary>Records that a batch begins. Returns null for a session without a connection, such as that of an import.</summary>
     public OpenConnection? Begin(RequestState scope, ExecuteSqlBatch request, SessionState state, long nowUnixMs)
     {
         if (scope.Options.Link is not { } link)

@@ -35,11 +35,6 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
             return SqlValue.Int64(origin.Pid);
         }
 
-        if (_run.Request.Whole.Sql.Connection is not null)
-        {
-            throw SqlException.Unsupported("pg_backend_pid on a SQL port in a process without a node");
-        }
-
         return SqlValue.Int64((await FindOwnAsync()).Pid);
     }
 

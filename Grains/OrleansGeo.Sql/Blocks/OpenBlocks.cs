@@ -155,7 +155,7 @@ internal sealed class OpenBlocks(SqlServices sql)
     private ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request) =>
         StepRun.RunInTurnAsync(sql, scope, new(request, Parts: null, MayLeave: false));
 
-    // The block is a session of its own if its connection is in a process without a node.
+    // The block is a session of its own if it has no connection, as in an import.
     private WorkOrigin OriginOf(RequestState scope) =>
         scope.Whole.Origin.IsConnection ? scope.Whole.Origin : new(WorkOrigin.PidOf(sql.Core.Host.Self.Id.Value, 0), scope.Began);
 

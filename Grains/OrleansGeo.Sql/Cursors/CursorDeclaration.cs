@@ -16,7 +16,7 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
     /// <exception cref="SqlException">The session cannot have this cursor.</exception>
     public static void Check(SqlSession session, CursorSyntax syntax, bool hasOtherStatements)
     {
-        var link = session.Link ?? throw SqlException.Unsupported("a cursor on a SQL port in a process without a node");
+        var link = session.Link!;
         if (!syntax.IsHoldable && !session.Block!.IsExplicit && !hasOtherStatements)
         {
             throw new SqlException(SqlStates.NoActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks");

@@ -15,7 +15,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
     {
         if (use.Statement is SessionStatement.Close close)
         {
-            if (state.Session.Link?.Cursors?.Close(close.Cursor) != true)
+            if (state.Session.Link!.Cursors?.Close(close.Cursor) != true)
             {
                 throw Missing(close.Cursor);
             }
@@ -49,7 +49,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
         return await dispatcher.LimitedAsync(part => ReadAsync(part, rows));
     }
 
-    private SqlException Missing(string name) => state.Session.Link?.Port?.HasPortal(name) == true
+    private SqlException Missing(string name) => state.Session.Link!.Port?.HasPortal(name) == true
         ? SqlException.Unsupported("FETCH, MOVE or CLOSE of a portal that Bind has made")
         : new(SqlStates.UndefinedCursor, $"cursor \"{name}\" does not exist");
 

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -6,18 +7,14 @@ namespace OrleansGeo.Sql;
 /// <summary>A row of pg_cursors.</summary>
 internal sealed record CursorFacts(CursorSyntax Syntax, string Statement, long CreatedUnixMs);
 
-/// <summary>
-/// The view pg_cursors. A query may run on another node than that of its connection, so it takes the rows with it, as a setting that no
-/// client can change.
-/// </summary>
+/// <summary>The view pg_cursors. A query may run on another node than its connection, so the rows are <see cref="SessionFacts"/>.</summary>
 internal static class CursorTable
 {
-    private const string Name = "pg_cursors";
-    private const string Setting = "geo.cursors";
+    public const string Setting = "geo.cursors";
 
     public static SystemTable Create() =>
         new SystemTableBuilder<CursorFacts>(
-            12077, Name, "name statement:text is_holdable is_binary is_scrollable:bool creation_time:timestamptz")
+            12077, PlanNeeds.Cursors, "name statement:text is_holdable is_binary is_scrollable:bool creation_time:timestamptz")
             .With("name", static one => one.Syntax.Name)
             .With("statement", static one => one.Statement)
             .With("is_holdable", static one => one.Syntax.IsHoldable)
@@ -26,16 +23,10 @@ internal static class CursorTable
             .With("creation_time", static one => one.CreatedUnixMs * 1_000)
             .OfSession(static context => context.Session?.SettingOf(Setting) is { } rows ? Decode(rows) : []);
 
-    /// <summary>Returns the settings for a statement, with the cursors of its session if it may read them.</summary>
-    public static ImmutableSortedDictionary<string, string> SettingsFor(SessionState state, string text) =>
-        OpenCursors.Of(state.Session) is { All.Count: > 0 } cursors && text.Contains(Name, StringComparison.OrdinalIgnoreCase)
-            ? state.Changed.SetItem(Setting, Encode(cursors))
-            : state.Changed;
-
-    private static string Encode(OpenCursors cursors)
+    public static string Encode(OpenCursors? cursors)
     {
         var writer = new CodecWriter();
-        foreach (var (syntax, statement, createdUnixMs) in cursors.All.Select(static cursor => cursor.Facts))
+        foreach (var (syntax, statement, createdUnixMs) in cursors?.All.Select(static cursor => cursor.Facts) ?? [])
         {
             writer.WriteString(syntax.Name);
             writer.WriteBool(syntax.IsHoldable);

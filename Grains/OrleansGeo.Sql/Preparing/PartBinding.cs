@@ -118,8 +118,15 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     public UInt128? NextRowId() => node.RowIds is var (source, clock, id) ? source.Next(clock, id, node.Random) : null;
 
-    public string? SettingOf(string name) => ExportedAt is { } at && name == SessionSettings.SystemTime ? at.ToString()
-        : SessionSettings.InQuery(Settings, User, name.ToLowerInvariant());
+    public string? SettingOf(string name) => name switch
+    {
+        SessionSettings.SystemTime when ExportedAt is { } at => at.ToString(),
+
+        // A session of the previous release cannot restart a statement. It sends the setting only if it has cursors.
+        CursorTable.Setting when request.Sql.Connection?.Settings.ContainsKey(name) == false && View.Version >= ClusterVersion.Fourth =>
+            throw SessionFacts.Restart(),
+        _ => SessionSettings.InQuery(Settings, User, name.ToLowerInvariant()),
+    };
 
     /// <summary>Makes plans for this request alone.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -301,17 +308,13 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound)
     {
-        if (plan.NeedsPresent && bound is not ReadBound.StrongRead)
+        if (bound is not ReadBound.StrongRead && (part.FirstWritten is not null || plan.UsesSequences || plan.LocksRows))
         {
-            throw RefusalOfStale(plan);
+            throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset);
         }
 
         return new(plan, context, bound);
     }
-
-    private SqlException RefusalOfStale(PartPlan plan) => plan is { FirstWritten: null, CallsUseRows: true }
-        ? SqlException.Unsupported("a function that reads tables, in a query of stale rows or of the past,", part.Offset)
-        : SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset);
 
     private EvaluationContext CreateContext(IReadOnlyList<SqlType?> deducedTypes)
     {
@@ -331,7 +334,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             Session = this,
         };
         context.Parameters = part.Inner?.Values ?? part.Template?.ToArray(static one => one.Value)
-            ?? StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
+            ?? StatementParameters.ValuesOf(request, ParameterTypes, node.View, context);
         return context;
     }
 

@@ -39,7 +39,8 @@ internal sealed class PartPlan
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
             : Routines?.AnchorFor(facts.IsOfConnection);
         ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
-        ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
+        ReadsAtMostOnce = !CallsUseRows
+            && Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
         UsesSequences = Queries.Any(static query => query.UsesSequences);
         ChangesSequences = Queries.Any(static query => query.ChangesSequences);
         SetsSequences = Queries.Any(static query => query.SetsSequences);
@@ -109,7 +110,7 @@ internal sealed class PartPlan
     /// <summary>True if a foreign key fires one of the triggers.</summary>
     public bool ActionsFireTriggers { get; }
 
-    /// <summary>True if these routines need a transaction.</summary>
+    /// <summary>True if these routines are predicted to use tables.</summary>
     public bool CallsUseRows => Routines is { UsesRows: true };
 
     /// <summary>See <see cref="ScriptPart.FirstWritten"/>. For statements that only set sequences, the table of the first.</summary>
@@ -154,7 +155,7 @@ internal sealed class PartPlan
     /// <summary>The latest <see cref="TableDescriptor.FilledAt"/> of its tables.</summary>
     public HlcTimestamp FilledAt { get; }
 
-    /// <summary>True if the statements cannot run on stale rows.</summary>
+    /// <summary>False if the statements can run on an older snapshot than their transaction would read.</summary>
     public bool NeedsPresent { get; }
 
     /// <summary>See <see cref="PreparedQuery.ReadsDefinitions"/>.</summary>

@@ -56,7 +56,7 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
             || (one is QueryStatement query && query.SequenceCalls.Contains("setval"))));
 
     /// <summary>The same, and also true if one of its routines may do so.</summary>
-    public bool MayChange => Changes || (CallsRoutines && !IsRolledBack);
+    public bool MayChange => Changes || (CallsRoutines && !IsRolledBack) || Needs.HasFlag(StatementNeeds.Transaction);
 
     /// <summary>True if one of its statements is a TRUNCATE.</summary>
     public bool Truncates { get; } = Statements.Any(static one => one is QueryStatement { Query: TruncateSyntax });

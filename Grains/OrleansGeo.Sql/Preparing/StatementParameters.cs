@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Sql;
 
@@ -30,13 +31,19 @@ internal static class StatementParameters
 
     /// <summary>Returns the values.</summary>
     /// <exception cref="SqlException">A value does not have its type.</exception>
-    public static SqlValue[] ValuesOf(SqlText sql, SqlType[] types, EvaluationContext context)
+    public static SqlValue[] ValuesOf(ExecuteSql request, SqlType[] types, SystemView view, EvaluationContext context)
     {
-        var values = new SqlValue[sql.Parameters.Length];
+        var (given, connection) = (request.Sql.Parameters, request.Sql.Connection);
+        var values = new SqlValue[given.Length];
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = sql.Connection is { ParameterTypes: var oids } ? Read(sql.Parameters[i], types[i], oids[i], context)
-                : Read(sql.Parameters[i], context);
+            values[i] = connection switch
+            {
+                null => Read(given[i], context),
+                { ArgumentTypes: var oids } when i < oids.Length && oids[i] != 0 =>
+                    Assign(given[i], oids[i], TypeOf(oids[i], view, request.Database), types[i], context),
+                _ => Read(given[i], types[i], connection.ParameterTypes[i], context),
+            };
             if (values[i].IsNull)
             {
                 types[i].Domain?.Check(values[i]);
@@ -92,6 +99,17 @@ internal static class StatementParameters
     public static SqlType TypeOf(int oid, SystemView view, string database) => TypeIdentity.IsPossible(oid)
         ? TypeRecords.Find(view, database, oid) ?? throw new SqlException(SqlStates.UndefinedObject, $"type with OID {oid} does not exist")
         : WireTypes.TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with the oid {oid}");
+
+    private static SqlValue Assign(Datum given, int oid, SqlType from, SqlType to, EvaluationContext context)
+    {
+        if (!Conversions.Exists(from, to, CastContext.Assignment))
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, $"argument of EXECUTE must be type {to.Name}, not type {from.Name}");
+        }
+
+        var value = Read(given, from, oid, context);
+        return value.IsNull ? value : Conversions.Create(from, to, truncates: false)?.Invoke(value, context) ?? value;
+    }
 
     private static SqlValue Read(Datum value, EvaluationContext context) => value.Type == DatumType.Json
         ? JsonParser.ParseStored(value.AsJson()).WithSentText(value.AsJson()).ToValue()

@@ -35,6 +35,18 @@ internal sealed class Snapshot(
     public bool IsNear(TableDescriptor table) =>
         table.Spec.Locality is not TableLocality.RegionalByRow && core.Homes.OfTables([table]) is null;
 
+    /// <summary>Returns the timestamp of all reads of a request that reads stale rows.</summary>
+    /// <exception cref="TimestampNeededException">The request was expected to make only one call.</exception>
+    public ValueTask<ReadBound> FixAsync()
+    {
+        if (!MayAskAllRanges)
+        {
+            throw new TimestampNeededException();
+        }
+
+        return BoundAsync(isOnlyCall: false);
+    }
+
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)
     {
         var (table, index, _, name) = search;

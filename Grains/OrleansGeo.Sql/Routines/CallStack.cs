@@ -20,7 +20,7 @@ internal sealed class CallStack(EvaluationContext context, SessionContext sessio
     /// <summary>The catalog after the last statement.</summary>
     public required SystemView View { get; set; }
 
-    /// <summary>True if the client knows that its statement may write, and so does not repeat it after an unknown outcome.</summary>
+    /// <summary>True if its caller expects writes, and its transaction can commit them exactly once.</summary>
     public required bool MayWrite { get; init; }
 
     /// <summary>True if its step has the time for a change of the schema, and its session expects one.</summary>
@@ -42,8 +42,7 @@ internal sealed class CallStack(EvaluationContext context, SessionContext sessio
     public static CallStack Of(PartRun run, SessionContext session) => new(run.Prepared.Context, session)
     {
         View = run.Scope.View,
-        MayWrite = run.Request.Part.FirstWritten is not null
-            || (run.Request.Whole.Sql.MayWrite && run.Request.Part is { CallsRoutines: true, Cursor: null }),
+        MayWrite = run.Request.MayWrite && (run.Statement is not null || run.Anchor is not null),
         MayDefine = run.Statement is { MayDefine: true },
         LocksRows = run.Prepared.Plan.LocksRows,
     };

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Procedures;
 
 namespace OrleansGeo.Sql;
@@ -40,6 +41,11 @@ internal static class CodeErrors
         CodeException raised => new StoreFailedException(ErrorOf(raised)),
         _ => failure,
     };
+
+    /// <summary>Returns the restart for code that uses tables or writes, although its calling statement was not run for that.</summary>
+    public static StoreFailedException NeedsTransaction() => StatementRestart.For(
+        StatementNeeds.Transaction,
+        "a function cannot write if the query of a cursor calls it, or a request of REST whose text does not show a call of it");
 
     public static bool IsRaised(GeoError error) => error.Facts?.ContainsKey(RaisedFact) == true;
 

@@ -194,6 +194,12 @@ internal sealed class CodeHost : ICodeHost
 
     private async ValueTask<CodeRows> ExecuteAsync(CodeStatement statement, InnerStatement inner)
     {
+        if (statement.Parsed is [SessionStatement.Show { Name: { } name }])
+        {
+            var query = $"SELECT current_setting({Identifiers.QuoteText(name)}) AS {Identifiers.Quote(SessionSettings.DisplayName(name))}";
+            statement = statement with { Parsed = SqlParser.Parse(query), Text = query };
+        }
+
         var part = new ScriptPart(0, statement.Parsed) { Inner = inner, IsReadOnly = _site.Request.Part.IsReadOnly };
         try
         {
@@ -232,11 +238,11 @@ internal sealed class CodeHost : ICodeHost
                 {
                     throw StatementRestart.For(
                         StatementNeeds.ChangesSchema,
-                        "code cannot change the schema during a COPY, a write of rows over REST, or an optimistic transaction");
+                        "code cannot change the schema during a write of rows over REST, or in an optimistic transaction");
                 }
 
                 break;
-            case SessionStatement.Set { Tag: not "DO" }:
+            case SessionStatement.Set { Tag: not "DO" } or SessionStatement.ResetAll:
                 RequireVolatile();
                 break;
             case var _ when part.FirstWritten is not null:
@@ -257,15 +263,15 @@ internal sealed class CodeHost : ICodeHost
     private void RequireWrites(ScriptPart part)
     {
         RequireVolatile();
-        if (part.IsReadOnly)
+        if (part.IsReadOnly || !_site.ReadsPresent)
         {
-            throw SqlErrors.ReadOnly(0);
+            throw part.IsReadOnly ? SqlErrors.ReadOnly(0) : SqlErrors.StaleWrite(0);
         }
 
         StepErrors.Require(CallerStore.RefusalOfWrites(_site.Request.Whole));
         if (!_site.Stack.MayWrite)
         {
-            throw SqlException.Unsupported("a write by a function that has a built-in name, or that a cursor or a view calls,");
+            throw CodeErrors.NeedsTransaction();
         }
     }
 
@@ -274,17 +280,21 @@ internal sealed class CodeHost : ICodeHost
         StepErrors.Require(_site.Obstacle());
         try
         {
-            if (part.Statements[0] is not SessionStatement.Set last)
+            switch (part.Statements[0])
             {
-                return await _site.ExecuteAsync(TextOf(text), part);
-            }
+                case SessionStatement.Set last:
+                    foreach (var set in last.Earlier.Add(last))
+                    {
+                        Session.Set(set.Name, set.Value, set.IsLocal, isInCode: true);
+                    }
 
-            foreach (var set in last.Earlier.Add(last))
-            {
-                Session.Set(set.Name, set.Value!, set.IsLocal, isInCode: true);
+                    return new([], []);
+                case SessionStatement.ResetAll:
+                    Session.ResetAll();
+                    return new([], []);
+                default:
+                    return await _site.ExecuteAsync(TextOf(text), part);
             }
-
-            return new([], []);
         }
         finally
         {
@@ -303,6 +313,7 @@ internal sealed class CodeHost : ICodeHost
             ParameterTypes = [],
             BinaryColumns = [],
             ResultTypes = [],
+            ArgumentTypes = [],
             CurrentValues = Session.Taken is { } taken ? connection.CurrentValues?.Then(taken) : connection.CurrentValues,
         },
     };

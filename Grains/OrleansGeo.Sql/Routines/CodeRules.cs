@@ -12,9 +12,9 @@ internal static class CodeRules
             SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, so no function or DO can execute it"),
         QueryStatement { Copy: not null } or QueryStatement { Cursor: not null } or QueryStatement { AsOfSystemTime: not null } =>
             SqlException.Unsupported("COPY, a cursor or AS OF SYSTEM TIME in a function or DO"),
-        SessionStatement.Set { Value: not null } or SessionStatement.LockTable => null,
+        SessionStatement.Set or SessionStatement.ResetAll or SessionStatement.Show { Name: not null } or SessionStatement.LockTable => null,
         ShowStatement or TransactionStatement or SessionStatement =>
-            SqlException.Unsupported("a statement about the session or the transaction, other than SET to a value, in a function or DO"),
+            SqlException.Unsupported("a statement about the session or the transaction, other than SET, RESET and SHOW, in code"),
         _ => null,
     };
 

@@ -21,6 +21,9 @@ internal interface ICallSite
     /// <summary>True if the statements of the code are a part of this one, and begin again with it.</summary>
     bool IsOneStatement { get; }
 
+    /// <summary>False if it reads stale rows or the past.</summary>
+    bool ReadsPresent => true;
+
     /// <summary>True if it takes values from sequences itself. It takes those of many rows at once.</summary>
     bool ChangesSequences => false;
 

@@ -43,6 +43,8 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
 
     public bool IsOneStatement => true;
 
+    public bool ReadsPresent => run.Prepared.Bound is ReadBound.StrongRead;
+
     public bool ChangesSequences => query.ChangesSequences;
 
     public bool IsInAction => run.Prepared.Context.IsInAction;
@@ -157,9 +159,16 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
             return result;
         }
 
+        // All statements of a call read stale rows at the timestamp of the calling one, with the definitions of that time.
+        var bound = run.Prepared.Bound;
+        if (!ReadsPresent && (run.Prepared.Plan.CallsUseRows || run.NeedsTransaction) && reads is Snapshot snapshot)
+        {
+            bound = await snapshot.FixAsync();
+        }
+
         var request = Request with
         {
-            Whole = Request.Whole with { Sql = text, Bound = run.Prepared.Bound },
+            Whole = Request.Whole with { Sql = text, Bound = bound },
             Part = part,
             Now = WallTimes.Of(context.NowUnixMicroseconds),
             StatementBegan = began,

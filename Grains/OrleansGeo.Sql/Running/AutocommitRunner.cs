@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -31,6 +32,13 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
         {
             Core.SmallStatements.Note(request.Whole, prepared.IsLight && request.IsWholeText);
         }
+
+        // A retry of the request must find its record, even if the code would not write again.
+        if (prepared is { Bound: ReadBound.StrongRead, Plan.Routines.Writes: true }
+            && request is { Whole: { Sql.Connection: null, Changes: true }, MayWrite: false, Scope.ForwardedAs: null })
+        {
+            throw CodeErrors.NeedsTransaction();
+        }
     }
 
     // No call of another node may last as long as a request of REST that has asked for more than a minute.
@@ -54,33 +62,41 @@ internal sealed class AutocommitRunner : StatementRunner<GeoResult<SqlResults>>
     {
         var (request, plan, meter) = (run.Request, run.Prepared.Plan, new WorkMeter(Core, run.Scope));
         Core.Advisory.NoteRunsOn(request.Whole.Sql.Connection?.Advisory, Core.Host.Self.Id);
+        GeoResult<SqlResults> done;
         try
         {
-            var onlyReads = request.Part.FirstWritten is null && !plan.LocksRows && !plan.CallsUseRows
-                && !(request.Name.IsSome && plan.SetsSequences);
-            var running = onlyReads ? new QueryAttempts(run).RunAsync()
+            var running = OnlyReads(run) ? new QueryAttempts(run).RunAsync()
                 : request.Part.Truncates ? new(new LargeTruncation(Sql, request, plan).TryDeleteAsync(run))
                 : new ValueTask<GeoResult<SqlResults>>(new WriteAttempts(run) { Snapshots = Sql.Snapshots }.RunAsync());
-            var done = await running;
+            done = await running;
             if (RequestRecords.IsBlockMark(done))
             {
                 // The block raises the versions of its tables, and must not be refused for the older ones when it is retried.
                 Scope.Schema.ForgetTables();
                 return await new RequestBlock(Sql, request).RunAsync();
             }
-
-            if (done.IsOk && !request.Part.Truncates)
-            {
-                meter.CountTables(request, run.Prepared);
-            }
-
-            return done;
         }
         catch (Exception failure) when (request.ErrorOf(failure) is { } error)
         {
-            return Scope.Fail<SqlResults>(error);
+            done = Scope.Fail<SqlResults>(error);
         }
+
+        if (done.IsOk && !request.Part.Truncates)
+        {
+            meter.CountTables(request, run.Prepared);
+        }
+
+        if (!run.NeedsTransaction && StatementRestart.Of(done.Error) is { Needs: StatementNeeds.Transaction })
+        {
+            return await ExecuteAsync(run with { NeedsTransaction = true });
+        }
+
+        return done;
     }
+
+    private static bool OnlyReads(PartRun run) => run.Prepared.Bound is not ReadBound.StrongRead
+        || (run is { NeedsTransaction: false, Request.Part.FirstWritten: null, Prepared.Plan: { LocksRows: false, CallsUseRows: false } }
+            && !(run.Request.Name.IsSome && run.Prepared.Plan.SetsSequences));
 
     private static ValueTask<GeoResult<SqlResults>> RetryAsync(SqlServices sql, PartRequest request) => TransactionRetries.RunAsync(
         sql.Core, request.Scope, new AutocommitRunner(sql, request), static (one, round) => one.TryAsync(round));

@@ -57,13 +57,14 @@ internal sealed class GatewayCalls(PartRun run, RequestRun statement)
 
     private SqlValue SetConfig(SqlValue[] arguments)
     {
-        if (arguments[0].IsNull || arguments[1].IsNull)
+        if (arguments[0].IsNull)
         {
-            throw SqlException.Unsupported("set_config with a name or value that is null");
+            throw new SqlException(SqlStates.NullNotAllowed, "SET requires parameter name");
         }
 
         var (name, isLocal) = (arguments[0].AsText.ToLowerInvariant(), !arguments[2].IsNull && arguments[2].IsTrue);
-        return SqlValue.Text(statement.Session.Set(name, arguments[1].AsText, isLocal, isInCode: run.Request.Part.Inner is not null));
+        var value = arguments[1].IsNull ? null : arguments[1].AsText;
+        return SqlValue.Text(statement.Session.Set(name, value, isLocal, isInCode: run.Request.Part.Inner is not null));
     }
 
     private async Task<SqlValue> SleepAsync(double seconds)

@@ -11,9 +11,9 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
 
     protected override void Accept(PartRequest request, PreparedPart prepared)
     {
-        if (reads is not TransactionAccess && !prepared.Plan.Tables.IsEmpty)
+        if (reads is not TransactionAccess && !prepared.Plan.Tables.IsEmpty && request.Whole.Bound is not ReadBound.At)
         {
-            throw SqlException.Unsupported("this use of a table by a function");
+            throw CodeErrors.NeedsTransaction();
         }
     }
 
@@ -21,9 +21,13 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
 
     protected override async ValueTask<Admission> AdmitAsync(PartRequest request, PreparedPart prepared)
     {
+        if (reads is not TransactionAccess { State: var transaction })
+        {
+            return default;
+        }
+
         foreach (var table in prepared.Plan.Tables)
         {
-            var transaction = ((TransactionAccess)reads).State;
             request.Scope.Schema.UseTablesOf(transaction);
             request.Scope.AddTable(table);
             StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(request.Scope, transaction, table));
@@ -34,7 +38,12 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
 
     protected override async ValueTask<SqlResult> ExecuteAsync(PartRun run)
     {
-        var own = reads is TransactionAccess caller ? new TransactionAccess(run, caller.State) { Locks = caller.Locks } : reads;
+        var own = reads switch
+        {
+            TransactionAccess caller => new TransactionAccess(run, caller.State) { Locks = caller.Locks },
+            _ when run.Request.Whole.Bound is ReadBound.At at => new Snapshot(run.Core, run.Rows, run.Scope, at, run.Prepared.Plan.Tables),
+            _ => reads,
+        };
         return (await new RequestRun(run, own).RunAsync()).Items[0];
     }
 }

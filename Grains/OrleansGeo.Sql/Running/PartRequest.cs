@@ -74,6 +74,16 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>True if no statement of the request follows this part.</summary>
     public bool EndsText => Whole.Sql.Text.AsSpan(Part.Offset + Part.Length).TrimEnd().TrimEnd(';').IsWhiteSpace();
 
+    /// <summary>
+    /// True if its caller knows that it may write, and so does not simply retry it after an unknown outcome. A client of REST has no
+    /// parser, and knows that only from the words of the text.
+    /// </summary>
+    public bool MayWrite => Part.FirstWritten is not null || Whole.Sql.Connection switch
+    {
+        null => Whole.Changes && (Part.CallsRoutines || Part.MayChange || Name.IsSome || Block != BlockKind.None),
+        var connection => Part.Cursor is null && (Part.CallsRoutines || connection.MayWrite),
+    };
+
     /// <summary>Returns the <see cref="Granted"/> of a statement that a session of this node has sent.</summary>
     /// <param name="part">The statement.</param>
     /// <param name="connection">The properties that it was sent with.</param>

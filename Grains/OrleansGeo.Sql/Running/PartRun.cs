@@ -18,6 +18,13 @@ internal sealed record PartRun(SqlServices Sql, PartRequest Request, PreparedPar
     /// <summary>Null unless it is a statement of a block.</summary>
     public BlockRunner? Statement { get; init; }
 
+    /// <summary>True if the code of an earlier attempt has used tables or written, which the plan did not predict.</summary>
+    public bool NeedsTransaction { get; init; }
+
+    /// <summary>The table beside which a named request records its outcome; null if it writes nothing.</summary>
+    public TableDescriptor? Anchor =>
+        Prepared.Plan.FirstWritten ?? (NeedsTransaction && Request.MayWrite ? Prepared.Plan.Routines?.Records[0] : null);
+
     public GatewayServices Core => Sql.Core;
 
     public RowServices Rows => Sql.Rows;

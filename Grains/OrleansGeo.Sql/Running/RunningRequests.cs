@@ -1,54 +1,53 @@
-using System.Runtime.CompilerServices;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Sql;
+
+/// <summary>The room that a running request of SQL has on its node, until it is disposed. Other requests have the default value.</summary>
+/// <param name="Count">Its part of the number of running requests.</param>
+/// <param name="Texts">The memory for its syntax trees and plans, or null.</param>
+/// <param name="Refusal">The reason why it must not run, or null.</param>
+internal readonly record struct RequestPermit(SharedLimit.Share? Count, MemoryShare? Texts, GeoError? Refusal) : IDisposable
+{
+    public void Dispose()
+    {
+        Texts?.Dispose();
+        Count?.Dispose();
+    }
+}
 
 /// <summary>Limits the running requests of SQL, by their number and by the size of their texts. Used on the gateway's thread.</summary>
 internal sealed class RunningRequests(NodeMemory memory)
 {
     private readonly SharedLimit _limit = SharedLimit.OfRequests();
 
-    /// <summary>Returns a handler that executes a request, or refuses it.</summary>
-    /// <param name="execute">Executes it.</param>
-    /// <param name="isAdmitted">Tells if it continues an open transaction, for which the running requests may be waiting.</param>
-    public Func<RequestState, TRequest, ValueTask<GeoResult<T>>> Limit<TRequest, T>(
-        Func<RequestState, TRequest, Task<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
-        where TRequest : notnull
-        where T : class => Limit<TRequest, T>((scope, request) => new ValueTask<GeoResult<T>>(execute(scope, request)), isAdmitted);
+    /// <summary>The error after an allocation has failed. A query reports that itself, so it may have interrupted a commit.</summary>
+    public static GeoError OutOfMemory => SqlErrors.WithState(NodeMemory.OutcomeUnknown);
 
-    /// <summary>Does the same for a handler that allocates no task.</summary>
-    public Func<RequestState, TRequest, ValueTask<GeoResult<T>>> Limit<TRequest, T>(
-        Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute, Func<TRequest, bool>? isAdmitted = null)
-        where TRequest : notnull
-        where T : class => (scope, request) => RunAsync(scope, request, execute, isAdmitted);
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<GeoResult<T>> RunAsync<TRequest, T>(
-        RequestState scope, TRequest request, Func<RequestState, TRequest, ValueTask<GeoResult<T>>> execute,
-        Func<TRequest, bool>? isAdmitted)
-        where TRequest : notnull
-        where T : class
+    public RequestPermit Admit(RequestState scope, object request)
     {
-        using var share = _limit.Open(scope);
-        if (share.Set(1) is { } refusal && isAdmitted?.Invoke(request) != true)
+        if (TextMemory.Of(request, countsParameters: scope.Options.Source is null) is not { } textBytes)
         {
-            return scope.Fail<T>(SqlErrors.WithState(refusal));
+            return default;
         }
 
-        var textBytes = TextMemory.Of(request, countsParameters: scope.Options.Source is null);
-        using var texts = textBytes < MemoryShare.UnitBytes ? null : memory.Open(scope);
-        if (texts?.Set(textBytes) is { } noMemory)
+        var count = _limit.Open(scope);
+        if (count.Set(1) is { } refusal && !MayHaveLocks(request))
         {
-            return scope.Fail<T>(noMemory);
+            return new(count, Texts: null, SqlErrors.WithState(refusal));
         }
 
-        try
-        {
-            return await execute(scope, request);
-        }
-        catch (OutOfMemoryException)
-        {
-            // A query reports this itself, as a failure. Here it may have interrupted a commit.
-            return scope.Fail<T>(SqlErrors.WithState(NodeMemory.OutcomeUnknown));
-        }
+        var texts = textBytes < MemoryShare.UnitBytes ? null : memory.Open(scope);
+        return new(count, texts, texts?.Set(textBytes));
     }
+
+    // The running requests may be waiting for such a transaction.
+    private static bool MayHaveLocks(object request) => request switch
+    {
+        ExecuteSqlBatch batch => MayHaveLocks(batch.Batch.Session),
+        DescribeSql describe => MayHaveLocks(describe.Session),
+        _ => request is StepSqlBlock { Step.Number: > 0 } or StepSqlBlockWithReads { Step.Number: > 0 },
+    };
+
+    private static bool MayHaveLocks(SqlSession session) =>
+        session is { Block: { Transaction: not null } or { TableLocks: not null } } or { Link.HasAdvisoryLocks: true };
 }

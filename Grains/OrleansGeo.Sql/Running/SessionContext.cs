@@ -83,9 +83,9 @@ internal sealed class SessionContext : IDisposable
 
     public void NoteTaken(SqlSequenceValues? values) => Taken = TakenWith(values);
 
-    /// <summary>Executes SET or set_config, and returns the value in its usual form.</summary>
+    /// <summary>Executes SET or set_config, and returns the value in its usual form. Null resets the setting.</summary>
     /// <exception cref="SqlException">The setting cannot be changed here, or cannot have the value.</exception>
-    public string Set(string name, string given, bool isLocal, bool isInCode)
+    public string Set(string name, string? given, bool isLocal, bool isInCode)
     {
         if (_request.Part.Cursor is not null)
         {
@@ -93,7 +93,11 @@ internal sealed class SessionContext : IDisposable
         }
 
         CheckMayChange(name, isInCode || _request.Whole.Sql.Connection is null);
-        var value = Read(name, given);
+        if ((given is null ? ResetValueOf(name) : Read(name, given)) is not { } value)
+        {
+            return SessionSettings.ValueOf(Settings, name) ?? "";
+        }
+
         var settings = Settings.SetItem(name, value);
         if (settings.Count > SessionSettings.CountMax)
         {
@@ -103,6 +107,16 @@ internal sealed class SessionContext : IDisposable
         var kept = Mark.Changes.RemoveAll(earlier => earlier.Name == name && (earlier.IsLocal || !isLocal));
         ReturnTo(new(settings, kept.Add(new(name, value, isLocal))));
         return value;
+    }
+
+    /// <summary>Executes RESET ALL in code. The modes of the transaction stay, and so do the settings that no client can change.</summary>
+    public void ResetAll()
+    {
+        var start = SessionFacts.StartOf(_request.Whole.Sql.Connection);
+        foreach (var name in Settings.Keys.Where(name => SessionSettings.IsResetByAll(name) && Differs(start, name)))
+        {
+            Set(name, given: null, isLocal: false, isInCode: true);
+        }
     }
 
     /// <summary>Applies the SET options of a function. Returns the argument for <see cref="EndFunction"/>; null if it has none.</summary>
@@ -220,6 +234,10 @@ internal sealed class SessionContext : IDisposable
                 : _lockTimeout;
         }
     }
+
+    // Returns null if no value was ever set. As in PostgreSQL, a setting of the application stays defined.
+    private string? ResetValueOf(string name) => SessionSettings.Read(name, value: null) ?? (!Settings.ContainsKey(name) ? null
+        : SessionSettings.ValueOf(SessionFacts.StartOf(_request.Whole.Sql.Connection), name) ?? "");
 
     private string Read(string name, string given) =>
         SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given)!;

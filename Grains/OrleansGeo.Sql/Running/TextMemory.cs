@@ -13,17 +13,17 @@ internal static class TextMemory
     // A shorter text is not read, so that small statements stay cheap. It is taken to have a token for every four characters.
     private const int ShortChars = 512;
 
-    /// <summary>Returns the estimate for a request of SQL.</summary>
+    /// <summary>Returns the estimate for a request; null if it has no SQL.</summary>
     /// <param name="request">The request.</param>
     /// <param name="countsParameters">False if the port that has received the parameters counts them.</param>
-    public static long Of(object request, bool countsParameters) => request switch
+    public static long? Of(object request, bool countsParameters) => request switch
     {
         ExecuteSqlBatch batch => Of(batch.Batch.Commands, countsParameters),
         ExecuteSql one => Of(one.Sql.Text) + (countsParameters ? HeapSize.Of(one.Sql.Parameters) : 0),
         StepSqlBlock step => Of(step.Statements),
         StepSqlBlockWithReads step => Of(step.Statements),
         DescribeSql describe => Of(describe.Text),
-        _ => throw new ArgumentException($"{request.GetType().Name} is no request of SQL", nameof(request)),
+        _ => null,
     };
 
     public static long Of(string text)

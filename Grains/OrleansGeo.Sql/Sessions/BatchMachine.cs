@@ -136,22 +136,19 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         Completed(_at.Statement is TransactionStatement begin ? State.Begin(begin) : State.Execute((SessionStatement)_at.Statement));
     }
 
-    /// <summary>Takes the statement that an EXECUTE names, with its arguments.</summary>
-    public void Bound(SqlPreparedStatement prepared, ScriptPart part, ImmutableArray<Datum> arguments)
+    /// <summary>Takes the statement that an EXECUTE names, with its arguments and their <see cref="SqlCommand.ArgumentTypes"/>.</summary>
+    public void Bound(SqlPreparedStatement prepared, ScriptPart part, ImmutableArray<Datum> arguments, ImmutableArray<int> types)
     {
-        var text = TextOf(prepared.Text);
-        var connection = text.Connection! with
+        var command = _at.Command with
         {
+            Text = prepared.Text,
+            Parameters = arguments,
             ParameterTypes = prepared.Description.ParameterTypes,
+            ArgumentTypes = types,
             ResultTypes = _at.Command.ResultTypes is [_, ..] described ? described
                 : [.. prepared.Description.Columns.Select(static column => column.TypeOid)],
         };
-        _at.Query = new(
-            _at.Index, Start: 0, text with { Parameters = arguments, Connection = connection },
-            State.IsReadOnly ? part with { IsReadOnly = true } : part)
-        {
-            Arguments = _at.Arguments,
-        };
+        _at.Substitute(command, part);
     }
 
     /// <summary>Takes the query that computes the arguments of an EXECUTE.</summary>
@@ -235,7 +232,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             SessionStatement.RollBackTo back => RollBackTo(back),
             SessionStatement.Set { Value: not null } or SessionStatement.Savepoint
                 when SessionSettings.Reserve(State.Session.Link, _at.Statement) is { } refusal => throw refusal,
-            SessionStatement.Execute when _at.Query is { } bound => Queue(bound.Part),
+            SessionStatement.Execute when _at.Query is { } arguments => Queue(arguments.Part),
             SessionStatement.Execute or SessionStatement.Fetch when _results.IsFull => PauseFullResults(),
             SessionStatement.Fetch or SessionStatement.Close =>
                 new SessionAction.UseCursor((SessionStatement)_at.Statement, TextOf("").Connection!, _at.Command.IsSimple),
@@ -273,7 +270,10 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         }
 
         State.CheckOptimistic();
-        var query = _at.Query ??= new(_at.Index, _at.Start, TextOf(_at.Text), State.IsReadOnly ? part with { IsReadOnly = true } : part);
+        var query = _at.Query ??= new(_at.Index, _at.Start, TextOf(_at.Text), State.IsReadOnly ? part with { IsReadOnly = true } : part)
+        {
+            Arguments = _at.UsedArguments,
+        };
         if (query.Writes && !_at.IsAdmitted)
         {
             return new SessionAction.AdmitWrite(query);
@@ -480,6 +480,6 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         Caller = batch.Caller,
         CallerOpenMax = batch.CallerOpenMax,
         GatewayRegion = region,
-        Connection = Block.ConnectionFor(_at.Command, State.Session.User, CursorTable.SettingsFor(State, text)),
+        Connection = Block.ConnectionFor(_at.Command, State.Session.User, State.Changed),
     };
 }

@@ -118,7 +118,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask RunAsync(SessionAction.Run run)
     {
         var meter = new WorkMeter(sql.Core, scope);
-        if (run.Queries is [{ TakesAdvisoryLocks: true }] && request.Batch.Session.Link is not null)
+        if (run.Queries is [{ TakesAdvisoryLocks: true }])
         {
             _advisory ??= NewAdvisory();
         }

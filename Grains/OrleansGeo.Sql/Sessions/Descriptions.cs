@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
@@ -7,33 +8,55 @@ namespace OrleansGeo.Sql;
 /// <summary>Tells the types of the parameters and of the result of a statement, without executing it.</summary>
 internal sealed class Descriptions(SqlServices sql)
 {
-    public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request)
+    /// <summary>Returns the oids of the types that a PREPARE declares.</summary>
+    /// <exception cref="SqlException">A type does not exist.</exception>
+    public static ImmutableArray<int> TypesOf(SessionStatement.Prepare prepare, StoreCatalog catalog) =>
+        ImmutableArray.CreateRange(prepare.Types, OidOf, catalog);
+
+    public Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request) =>
+        DescribeAsync(scope, request, isOfClient: request.Session.Link is not null);
+
+    /// <summary>Unless a client asks, the parameters of a PREPARE are the types that it declares.</summary>
+    public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request, bool isOfClient)
     {
-        if (request.Session is { Link: { Prepared: not null } or { Cursors: not null }, Status: not SqlSessionStatus.Failed }
-            && await FindInSessionAsync(scope, request) is { } known)
-        {
-            return scope.Ok(known with { ParameterTypes = request.ParameterTypes });
-        }
-
-        // Only the node of a block knows the tables of its draft.
-        if (request.Session.Block is { Transaction.Node: var node } block)
-        {
-            if (node != sql.Core.Host.Self.Id.Value && request.Session.MayHaveDraft)
-            {
-                return await AskAsync(scope, new(node), request);
-            }
-
-            var draft = await sql.Blocks.DraftOfAsync(request.Database, block);
-            scope.Schema.Draft = draft;
-        }
-
         try
         {
-            return scope.Ok(await BindAsync(scope, request));
+            var timeout = SessionSettings.StatementTimeoutOf(new SessionState(request.Session).Changed);
+            var part = (await sql.Scripts.ParseWithLiteralsAsync(scope, request.Text, isPart: true, timeout))[0];
+            if (isOfClient && FindInSession(request.Session, part) is { } known)
+            {
+                return scope.Ok(known with { ParameterTypes = request.ParameterTypes });
+            }
+
+            // Only the node of a block knows the tables of its draft.
+            if (request.Session.Block is { Transaction.Node: var node } block)
+            {
+                if (node != sql.Core.Host.Self.Id.Value && request.Session.MayHaveDraft)
+                {
+                    return await AskAsync(scope, new(node), request);
+                }
+
+                var draft = await sql.Blocks.DraftOfAsync(request.Database, block);
+                scope.Schema.Draft = draft;
+            }
+
+            return scope.Ok(await BindAsync(scope, request, part));
         }
         catch (Exception failure) when (SqlErrors.OfFailure(failure, request.Text) is { } error)
         {
             return scope.Fail<SqlDescription>(SqlErrors.WithState(error));
+        }
+    }
+
+    private static int OidOf(TypeSyntax type, StoreCatalog catalog)
+    {
+        try
+        {
+            return type.Name == SqlType.Unknown.Name ? 0 : TypeNames.DeclaredOid(TypeResolution.Find(type, catalog));
+        }
+        catch (SqlException error)
+        {
+            throw error.At(type.Offset);
         }
     }
 
@@ -44,32 +67,16 @@ internal sealed class Descriptions(SqlServices sql)
         return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
     }
 
-    // Only this node knows the prepared statements and the cursors. A failure is reported when the text is bound.
-    private async Task<SqlDescription?> FindInSessionAsync(RequestState scope, DescribeSql request)
+    // Only the node of the connection knows the prepared statements and the cursors.
+    private static SqlDescription? FindInSession(SqlSession session, ScriptPart part) => part.Statements switch
     {
-        try
-        {
-            var part = await ParseAsync(scope, request);
-            return part.Statements switch
-            {
-                [SessionStatement.Execute execute] => PreparedStatements.Find(request.Session, execute)?.Description,
-                [SessionStatement.Fetch { IsMove: false } fetch]
-                    when request.Session.Link!.Cursors?.ColumnsOf(fetch.Cursor) is { } columns =>
-                    new([], columns, ReturnsRows: true) { IsFetch = true },
-                _ => null,
-            };
-        }
-        catch (Exception failure) when (failure is SqlException or StoreFailedException)
-        {
-            return null;
-        }
-    }
-
-    private async ValueTask<ScriptPart> ParseAsync(RequestState scope, DescribeSql request)
-    {
-        var timeout = SessionSettings.StatementTimeoutOf(new SessionState(request.Session).Changed);
-        return (await sql.Scripts.ParseWithLiteralsAsync(scope, request.Text, isPart: true, timeout))[0];
-    }
+        _ when session.Status == SqlSessionStatus.Failed => null,
+        [SessionStatement.Prepare] => new([], [], ReturnsRows: false),
+        [SessionStatement.Execute execute] => PreparedStatements.Find(session, execute.Name.Text)?.Description,
+        [SessionStatement.Fetch { IsMove: false } fetch] when session.Link!.Cursors?.ColumnsOf(fetch.Cursor) is { } columns =>
+            new([], columns, ReturnsRows: true) { IsFetch = true },
+        _ => null,
+    };
 
     private async Task<GeoResult<SqlDescription>> AskAsync(RequestState scope, NodeId node, DescribeSql request)
     {
@@ -82,9 +89,8 @@ internal sealed class Descriptions(SqlServices sql)
         };
     }
 
-    private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request)
+    private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request, ScriptPart part)
     {
-        var part = await ParseAsync(scope, request);
         if (part.Statements.IsEmpty)
         {
             return Of(new([], []));
@@ -105,6 +111,8 @@ internal sealed class Descriptions(SqlServices sql)
             ShowStatement show => Of(await sql.DefineAsync(RequestOf([]), show with { Database = null })),
             QueryStatement { Cursor: not null } => await OfQueryAsync() with { Columns = [], ReturnsRows = false },
             QueryStatement or ExplainStatement => await OfQueryAsync(),
+            SessionStatement.Prepare prepare when scope.View.Version >= ClusterVersion.Fourth => new(
+                TypesOf(prepare, StoreCatalog.OfNames(scope.View, request.Database, RequestOf([]).Whole.Sql.Connection)), [], false),
             SessionStatement.Fetch { IsMove: false } => Of(new([], [])) with { IsFetch = true },
             _ => Of(new([], [])),
         };

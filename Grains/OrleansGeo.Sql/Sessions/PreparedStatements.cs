@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -16,9 +15,12 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
 
     private SqlSession Session => machine.State.Session;
 
-    /// <summary>Returns the statement that an EXECUTE names, or null.</summary>
-    public static SqlPreparedStatement? Find(SqlSession session, SessionStatement.Execute execute) =>
-        session.Link?.Prepared?.GetValueOrDefault(execute.Name.Text);
+    // Only the node of the transaction knows the types that it has created or changed.
+    private bool MayHaveOwnTypes => Session.MayHaveDraft && sql.Core.View.Version >= ClusterVersion.Fourth;
+
+    /// <summary>Returns the statement with a name, or null. PREPARE and the protocol share their names.</summary>
+    public static SqlPreparedStatement? Find(SqlSession session, string name) =>
+        session.Link!.Prepared?.GetValueOrDefault(name) ?? session.Link.FindParsed?.Invoke(name);
 
     /// <summary>Executes PREPARE, or gives the machine the query of an EXECUTE.</summary>
     /// <exception cref="SqlException">The statement is wrong.</exception>
@@ -45,53 +47,53 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
     private static int BytesOf(SqlPreparedStatement one) =>
         (sizeof(char) * one.Text.Length) + (ColumnBytes * one.Description.Columns.Length);
 
-    private static int OidOf(TypeSyntax type, StoreCatalog catalog)
-    {
-        try
-        {
-            return type.Name == SqlType.Unknown.Name ? 0 : TypeNames.DeclaredOid(TypeResolution.Find(type, catalog));
-        }
-        catch (SqlException error)
-        {
-            throw error.At(type.Offset);
-        }
-    }
-
-    // The computed values become parameters. A literal stays, because it gets its type from the prepared statement.
-    private static (PartRequest, SessionStatement.Execute) WithArguments(
-        PartRequest request, SessionStatement.Execute execute, SqlResult row)
+    // A string or null stays as it was written, because it gets its type from the prepared statement.
+    private static List<(Datum Value, int Type)> ArgumentsOf(SessionStatement.Execute execute, SqlResult row)
     {
         if (row.Encoded is not { Messages: [var message] })
         {
             throw SqlException.Unsupported("a function that returns a set, in the arguments of EXECUTE,", execute.Offset);
         }
 
-        var values = ImmutableArray.CreateBuilder<Datum>();
-        for (var rest = message.AsSpan()[sizeof(short)..]; !rest.IsEmpty;)
+        var arguments = new List<(Datum, int)>();
+        var rest = message.AsSpan()[sizeof(short)..];
+        foreach (var (syntax, column) in execute.Arguments.Zip(row.Columns))
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(rest);
-            values.Add(length < 0 ? Datum.Null : Datum.FromBytes(rest.Slice(sizeof(int), length).ToArray()));
+            arguments.Add(syntax switch
+            {
+                LiteralSyntax { Kind: LiteralKind.String } literal => (Datum.FromString(literal.Text), 0),
+                LiteralSyntax { Kind: LiteralKind.Null } => (Datum.Null, 0),
+                _ => (length < 0 ? Datum.Null : Datum.FromBytes(rest.Slice(sizeof(int), length).ToArray()), column.TypeOid),
+            });
             rest = rest[(sizeof(int) + Math.Max(0, length))..];
         }
 
-        var text = request.Whole.Sql with
+        return arguments;
+    }
+
+    private async Task<SqlDescription> DescribeAsync(PartRequest request, string text, int start, ImmutableArray<int> types)
+    {
+        var described = await sql.Descriptions.DescribeAsync(
+            request.Scope.Fork(), new(request.Whole.Database, Session, text, types), isOfClient: false);
+        return described.Value ?? throw new StoreFailedException(SqlErrors.InText(described.Error!, request.Whole.Sql.Text, start));
+    }
+
+    private async Task<ImmutableArray<int>> TypesOfAsync(PartRequest request, SessionStatement.Prepare prepare)
+    {
+        var (database, text, _) = request.Whole;
+        if (MayHaveOwnTypes && !prepare.Types.IsEmpty)
         {
-            Parameters = values.DrainToImmutable(),
-            Connection = request.Whole.Sql.Connection! with { ParameterTypes = [.. row.Columns.Select(static column => column.TypeOid)] },
-        };
-        var arguments = execute.Arguments.Select(static (one, i) => one is LiteralSyntax ? one : new ParameterSyntax(i + 1, one.Offset));
-        return (request with { Whole = request.Whole with { Sql = text } }, execute with { Arguments = [.. arguments] });
+            return (await DescribeAsync(request, text.Text.Substring(prepare.Offset, prepare.Length), prepare.Offset, [])).ParameterTypes;
+        }
+
+        return Descriptions.TypesOf(prepare, StoreCatalog.OfNames(request.Scope.View, database, text.Connection));
     }
 
     private async Task PrepareAsync(PartRequest request, SessionStatement.Prepare prepare)
     {
-        var link = Session.Link ?? throw SqlException.Unsupported("PREPARE on a SQL port in a process without a node", prepare.Offset);
-        var catalog = StoreCatalog.OfNames(request.Scope.View, request.Whole.Database, request.Whole.Sql.Connection);
-        var described = await sql.Descriptions.DescribeAsync(
-            request.Scope.Fork(),
-            new(request.Whole.Database, Session, prepare.Text, [.. prepare.Types.Select(type => OidOf(type, catalog))]));
-        var description = described.Value
-            ?? throw new StoreFailedException(SqlErrors.InText(described.Error!, request.Whole.Sql.Text, prepare.Start));
+        var link = Session.Link!;
+        var description = await DescribeAsync(request, prepare.Text, prepare.Start, await TypesOfAsync(request, prepare));
         var all = link.Prepared ??= new(StringComparer.Ordinal);
         var prepared = new SqlPreparedStatement(prepare.Text, description);
         if (all.Count >= CountMax || link.PreparedBytes + BytesOf(prepared) > sizeof(char) * CharsMax)
@@ -100,7 +102,7 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
                 SqlStates.LimitExceeded, $"a connection can prepare {CountMax} statements of {CharsMax} characters; deallocate some");
         }
 
-        if (all.ContainsKey(prepare.Name.Text))
+        if (Find(Session, prepare.Name.Text) is not null)
         {
             throw new SqlException(SqlStates.DuplicateStatement, $"prepared statement \"{prepare.Name.Text}\" already exists");
         }
@@ -114,7 +116,7 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
     private async Task BindAsync(PartRequest request, SessionStatement.Execute execute)
     {
         var name = execute.Name.Text;
-        var prepared = Find(Session, execute)
+        var prepared = Find(Session, name)
             ?? throw new SqlException(SqlStates.UndefinedStatement, $"prepared statement \"{name}\" does not exist");
 
         // As in PostgreSQL, a statement without parameters ignores all arguments.
@@ -125,18 +127,24 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
         }
 
         var timeout = SessionSettings.StatementTimeoutOf(machine.State.Changed);
-        if (execute.ArgumentQuery is { } query && !types.IsEmpty)
+        var part = (await sql.Scripts.ParseAsync(request.Scope, prepared.Text, isPart: true, timeout))[0];
+        if (part.Statements.IsEmpty)
         {
-            if (machine.Arguments is not { } computed)
-            {
-                machine.ParsedArguments(query, (await sql.Scripts.ParseAsync(request.Scope, query.Text, isPart: true, timeout))[0]);
-                return;
-            }
-
-            (request, execute) = WithArguments(request, execute, computed);
+            machine.Completed(new([], []) { Command = execute.Tag });
         }
-
-        var arguments = await sql.Preparer.ValuesOfAsync(request, execute, types);
-        machine.Bound(prepared, (await sql.Scripts.ParseAsync(request.Scope, prepared.Text, isPart: true, timeout))[0], arguments);
+        else if (types.IsEmpty || !(execute.HasCalls || MayHaveOwnTypes))
+        {
+            machine.Bound(prepared, part, await sql.Preparer.ValuesOfAsync(request, execute, types), types: []);
+        }
+        else if (machine.Arguments is { } computed)
+        {
+            var arguments = ArgumentsOf(execute, computed);
+            machine.Bound(prepared, part, [.. arguments.Select(static one => one.Value)], [.. arguments.Select(static one => one.Type)]);
+        }
+        else
+        {
+            var query = execute.ArgumentQuery;
+            machine.ParsedArguments(query, (await sql.Scripts.ParseAsync(request.Scope, query.Text, isPart: true, timeout))[0]);
+        }
     }
 }

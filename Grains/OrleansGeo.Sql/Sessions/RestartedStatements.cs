@@ -1,5 +1,4 @@
 using OrleansGeo.Sql.Planning.Plans;
-using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
@@ -55,16 +54,19 @@ internal sealed class RestartedStatements(SessionState state)
 
     private StatementNeeds GrantableTo(ScriptPart part)
     {
-        var mayDefine = !state.IsReadOnly && state.SystemTime is null && !state.Block.IsOptimistic
-            && part.Statements[0] is not QueryStatement { Copy: not null };
-        return part.Cursor is not null ? StatementNeeds.CurrentValues
+        var mayDefine = !state.IsReadOnly && state.SystemTime is null && !state.Block.IsOptimistic;
+        return part.Cursor is not null ? StatementNeeds.CurrentValues | StatementNeeds.SessionFacts
             : mayDefine ? ~StatementNeeds.None
             : ~StatementNeeds.ChangesSchema;
     }
 
     private SessionQuery WithSession(SessionQuery query)
     {
-        var connection = query.Sql.Connection! with { Settings = CursorTable.SettingsFor(state, query.Sql.Text) };
+        var connection = query.Sql.Connection! with
+        {
+            Settings = query.Granted.HasFlag(StatementNeeds.SessionFacts) ? SessionFacts.SettingsOf(state) : state.Changed,
+            MayWrite = query.Granted.HasFlag(StatementNeeds.Transaction) && !query.Part.CallsRoutines,
+        };
         connection = query.Granted.HasFlag(StatementNeeds.CurrentValues) ? CurrentValues.With(connection, state.Session) : connection;
         return query with { Sql = query.Sql with { Connection = connection } };
     }

@@ -43,7 +43,7 @@ internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptP
         Part.Statements[0] is DefinitionStatement or SessionStatement.LockTable || Granted.HasFlag(StatementNeeds.ChangesSchema);
 
     /// <summary>True also if one of its routines may write. The routine may have changed since this node has read it.</summary>
-    public bool MayWrite => Writes || (Part.CallsRoutines && !Part.IsReadOnly);
+    public bool MayWrite => Writes || (Part.CallsRoutines && !Part.IsReadOnly) || Granted.HasFlag(StatementNeeds.Transaction);
 }
 
 /// <summary>The outcome of statements that were executed together.</summary>

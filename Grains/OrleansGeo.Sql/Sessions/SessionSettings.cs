@@ -111,6 +111,10 @@ internal static class SessionSettings
     public static Recoder? RecoderOf(ImmutableSortedDictionary<string, string> changed, bool isInput) =>
         changed.TryGetValue(ClientEncoding.Setting, out var name) ? Recoder.Of(name, isInput) : null;
 
+    /// <summary>False for the modes of a transaction, and for the names with which the node passes its own state.</summary>
+    public static bool IsResetByAll(string name) =>
+        name is Optimistic or Levels || !(name is Isolation or ReadOnly || name.StartsWith("geo.", StringComparison.Ordinal));
+
     public static string DisplayName(string name) => ByName.GetValueOrDefault(name)?.Name ?? name;
 
     /// <summary>

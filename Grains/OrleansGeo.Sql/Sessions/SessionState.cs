@@ -94,7 +94,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     {
         if (Session.Block is null)
         {
-            Block = new(nowUnixMicros / 1_000, Session.Settings) { BeganMicros = Session.Link is null ? 0 : (int)(nowUnixMicros % 1_000) };
+            Block = new(nowUnixMicros / 1_000, Session.Settings) { BeganMicros = (int)(nowUnixMicros % 1_000) };
         }
 
         if (Block.HasFailed
@@ -167,7 +167,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
             };
         }
 
-        var isKnown = Session.IsInProcess && answer is { Error: null, IsOpen: true, HasDraft: false } && answer.ReadAt > HlcTimestamp.Zero;
+        var isKnown = answer is { Error: null, IsOpen: true, HasDraft: false } && answer.ReadAt > HlcTimestamp.Zero;
         Block = Block with
         {
             Transaction = answer.IsOpen ? transaction : null,
@@ -187,9 +187,9 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     /// <exception cref="SqlException">The block should be optimistic, but cannot.</exception>
     public void CheckOptimistic()
     {
-        if (WantsOptimistic && (!Session.IsInProcess || SessionSettings.IsReadCommitted(Changed)))
+        if (WantsOptimistic && SessionSettings.IsReadCommitted(Changed))
         {
-            throw SessionSettings.NotOptimistic(Session.IsInProcess ? "READ COMMITTED" : "a SQL port in a process without a node");
+            throw SessionSettings.NotOptimistic("READ COMMITTED");
         }
 
         if (WantsOptimistic && SessionSettings.IsSnapshotIsolation(Changed))

@@ -5,9 +5,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Answers currval and lastval from the values that the session had before the statement. Pure.</summary>
 internal static class CurrentValues
 {
-    /// <summary>Returns the properties for a statement that calls these functions. Only a session in this process keeps values.</summary>
+    /// <summary>Returns the properties for a statement that calls these functions.</summary>
     public static SqlConnection With(SqlConnection connection, SqlSession session) =>
-        session.IsInProcess ? connection with { CurrentValues = session.Sequences ?? SqlSequenceValues.None } : connection;
+        connection with { CurrentValues = session.Sequences ?? SqlSequenceValues.None };
 
     /// <summary>Returns the value of the sequence of a column; for no table, that of the last nextval.</summary>
     /// <exception cref="SqlException">There is none, or it is not known.</exception>

@@ -34,10 +34,10 @@ internal sealed class WriteAttempts(PartRun run)
     };
 
     // Statements that write nothing have nothing to record.
-    private readonly RequestName _name = run.Prepared.Plan.FirstWritten is null ? RequestName.None : run.Request.Name;
+    private readonly RequestName _name = run.Anchor is null ? RequestName.None : run.Request.Name;
 
     // Only a commit shows that an assumption was right.
-    private bool _mayAssume = !run.Request.Part.IsRolledBack && !run.Prepared.Plan.CallsUseRows;
+    private bool _mayAssume = !run.Request.Part.IsRolledBack && !run.Prepared.Plan.CallsUseRows && !run.NeedsTransaction;
     private bool _needsLocks;
     private GeoError? _conflict;
     private SnapshotTimestamp? _snapshot;
@@ -72,7 +72,7 @@ internal sealed class WriteAttempts(PartRun run)
         catch (StoreFailedException failure) when (failure.Error.Kind == GeoErrorKind.StorageFull && _name.IsSome)
         {
             // A sequence has refused before the commit could find the record.
-            return await run.Sql.Records.FindAsync(run.Request, plan.FirstWritten!) ?? run.Scope.Fail<SqlResults>(failure.Error);
+            return await run.Sql.Records.FindAsync(run.Request, run.Anchor!) ?? run.Scope.Fail<SqlResults>(failure.Error);
         }
         finally
         {
@@ -83,14 +83,14 @@ internal sealed class WriteAttempts(PartRun run)
 
     /// <summary>Records <see cref="RequestRecords.BlockMark"/> unless another attempt was first. Returns what the record holds.</summary>
     public async Task<GeoResult<SqlResults>> MarkAsBlockAsync() =>
-        await run.Sql.Records.FindEarlierAsync(run.Request, run.Prepared.Plan.FirstWritten!)
+        await run.Sql.Records.FindEarlierAsync(run.Request, run.Anchor!)
         ?? await TransactionRetries.RunAsync(run.Core, run.Scope, this, static (self, _) => self.TryMarkAsync());
 
     // A setval takes effect before the commit finds a record.
     private Task<GeoResult<SqlResults>?> FindRecordAsync(PartPlan plan) =>
         plan.SetsSequences || plan.Routines?.Effects.HasFlag(CodeEffects.SetsSequences) == true
-            ? run.Sql.Records.FindAsync(run.Request, plan.FirstWritten!)
-            : run.Sql.Records.FindEarlierAsync(run.Request, plan.FirstWritten!);
+            ? run.Sql.Records.FindAsync(run.Request, run.Anchor!)
+            : run.Sql.Records.FindEarlierAsync(run.Request, run.Anchor!);
 
     private ValueTask<GeoResult<SqlResults>?> TryMarkAsync() => run.Scope.IsOver
         ? new(run.Scope.Fail<SqlResults>(SqlErrors.OutOfTime))
@@ -110,7 +110,7 @@ internal sealed class WriteAttempts(PartRun run)
         }
 
         var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true } or { Routines.Writes: true }
-            || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks || RefusesNewMatches;
+            || run.NeedsTransaction || round >= RoundsWithoutLocks || _holder.Count > 0 || _needsLocks || RefusesNewMatches;
         if (await AttemptAsync(takesLocks) is { } ended)
         {
             return ended;
@@ -264,8 +264,8 @@ internal sealed class WriteAttempts(PartRun run)
         if (name.IsSome)
         {
             // It may be a function or view, which the statements do not use. Its range needs its version too.
-            run.Scope.AddTable(run.Prepared.Plan.FirstWritten!);
-            anchor = RequestRecords.AnchorOf(run.Request, run.Prepared.Plan.FirstWritten!);
+            run.Scope.AddTable(run.Anchor!);
+            anchor = RequestRecords.AnchorOf(run.Request, run.Anchor!);
             outcome = outcome with { Attempt = run.Core.RandomId() };
             var mayShowRows = !Domicile.Restricts(run.Core, run.Request.Whole.Database)
                 || (outcome.Error is null && Domicile.MayBeStoredBeside(run.Core, transaction.KeysSeen, anchor.Value));

@@ -56,8 +56,7 @@ internal sealed class SimSqlConnection(IGeoStore store, string database, bool is
     public SqlSession Session { get; private set; } =
         new("tester", isOptimistic ? SqlSession.NoSettings.Add(SessionSettings.Optimistic, "on") : SqlSession.NoSettings)
         {
-            IsInProcess = true,
-            Link = new(0, static () => { }, static () => { }),
+            Link = SqlSessionLink.WithoutConnection(),
         };
 
     /// <summary>With a <see cref="RequestOptions.Link"/>, its node lists it as a connection.</summary>

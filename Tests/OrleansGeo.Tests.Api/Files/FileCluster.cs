@@ -78,7 +78,7 @@ public sealed class FileCluster : IAsyncLifetime
 
     private async Task<SqlBatchAnswer> SendAsync(SqlCommand command, int node = 1)
     {
-        var batch = new SqlBatch(new("", ImmutableSortedDictionary<string, string>.Empty), [command]);
+        var batch = new SqlBatch(new("", SqlSession.NoSettings) { Link = SqlSessionLink.WithoutConnection() }, [command]);
         var result = await _cluster.StoreOf(node).ExecuteSqlBatchAsync("d", batch, s_patient, TestContext.Current.CancellationToken);
         Assert.True(result.IsOk, result.Error?.Detail);
         return result.Value;

@@ -251,6 +251,18 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
     }
 
     [Fact]
+    public async Task EXECUTE_runs_the_statements_of_Parse()
+    {
+        await _client.Parse("SELECT $1::int + 1", "s").Parse("SET app.user = ann", "u").Parse("EXECUTE again", "again").Sync().ReadAsync();
+
+        await ExpectAsync("parsed, bound, no data, SET, ready I", _client.Run("EXECUTE u").Sync());
+        Assert.Contains("row 3", await _client.Query("EXECUTE s(2)").ReadAsync(), StringComparison.Ordinal);
+        Assert.Contains("row ann", await _client.Query("SHOW app.user").ReadAsync(), StringComparison.Ordinal);
+        await ExpectAsync("ERROR 42P05, ready I", _client.Query("PREPARE s AS SELECT 1"));
+        await ExpectAsync("ERROR 54001, ready I", _client.Query("EXECUTE again"));
+    }
+
+    [Fact]
     public async Task Prepared_write_is_refused_when_its_result_has_changed()
     {
         var t = await shop.NewTableAsync();

@@ -10,6 +10,7 @@ using OrleansGeo.Requests;
 using OrleansGeo.Security;
 using OrleansGeo.Silo;
 using OrleansGeo.Tests.Api.Access;
+using OrleansGeo.Tests.Api.Conformance;
 using OrleansGeo.Tests.Deployment.Certificates;
 
 namespace OrleansGeo.Tests.Api.Postgres;
@@ -26,6 +27,15 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     {
         _keys.Dispose();
         _authority.Dispose();
+    }
+
+    [Fact]
+    public async Task Server_without_a_node_refuses_connections()
+    {
+        var remote = new Loopback(shop.Cluster.StoreOf(1));
+        await using var host = await PostgresHost.StartAsync(shop, services => services.AddSingleton<IGeoStore>(remote));
+        await using var client = await RawClient.OpenAsync(host.Port);
+        Assert.Contains("FATAL 0A000", await client.Startup("user", "ann", "database", "shop").ReadAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

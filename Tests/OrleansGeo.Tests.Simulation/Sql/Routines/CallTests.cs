@@ -311,7 +311,7 @@ public sealed class CallTests
         0A000 UPDATE items SET u = bump(id) + 10
         ok DO $$BEGIN SET client_min_messages = WARNING; DROP TABLE IF EXISTS missing; SET client_min_messages = NOTICE; END$$
         0A000 DO $$BEGIN COMMIT; END$$
-        0A000 DO $$BEGIN RESET lock_timeout; EXCEPTION WHEN others THEN NULL; END$$
+        0A000 DO $$BEGIN DISCARD PLANS; EXCEPTION WHEN others THEN NULL; END$$
         0A000 CREATE FUNCTION f() RETURNS int SET transaction_read_only = on RETURN 1
         """);
 

@@ -28,7 +28,7 @@ public sealed class CodeWarningTests
         ("AFTER INSERT ON t", "EXECUTE format('NOTIFY t%s', 1);", "EXECUTE"),
         ("AFTER INSERT ON t", "PERFORM set_config('app.user', 'a', true);", null),
         ("AFTER INSERT ON t", "SET LOCAL TimeZone = 'UTC';", null),
-        ("AFTER INSERT ON t", "RESET TimeZone;", "about the session"),
+        ("AFTER INSERT ON t", "DISCARD PLANS;", "about the session"),
         ("BEFORE INSERT ON t", "DELETE FROM t;", "its own table"),
     ];
 

@@ -122,7 +122,6 @@ SELECT set_config('lock_timeout', 'soon', false);
 SELECT set_config('app.tenant', 'c', true), current_setting('app.tenant');
 > set_config: text | current_setting: text
 > c | c
--- refused: 0A000
 DO $$ BEGIN PERFORM set_config('app.tenant', v, true) FROM t; END $$;
 > DO
 SELECT pg_catalog.set_config('search_path', '', false); SELECT count(*) FROM public.t;

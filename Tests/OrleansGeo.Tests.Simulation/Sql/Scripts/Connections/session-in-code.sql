@@ -328,3 +328,144 @@ INSERT INTO orders VALUES ('DROP TABLE orders');
 SELECT count(*) FROM orders;
 > count: bigint
 > 2
+
+-- RESET and SHOW in code.
+SET app.tenant = kept; SET lock_timeout = '3s'; SET statement_timeout = '1min';
+> SET
+> SET
+> SET
+SELECT run('RESET lock_timeout');
+> run: integer
+> 1
+SHOW lock_timeout;
+> lock_timeout: text
+> 0
+> SHOW
+SELECT ask('SHOW statement_timeout'), ask('SHOW TIME ZONE') = current_setting('TimeZone');
+> ask: text | ?column?: boolean
+> 1min | t
+SELECT ask('SHOW app.missing');
+> ERROR 42704
+START TRANSACTION; SELECT run('SET LOCAL statement_timeout TO DEFAULT'); SHOW statement_timeout; COMMIT;
+> START TRANSACTION
+> run: integer
+> 1
+> statement_timeout: text
+> 0
+> SHOW
+> COMMIT
+SHOW statement_timeout;
+> statement_timeout: text
+> 1min
+> SHOW
+SELECT set_config('statement_timeout', NULL, false);
+> set_config: text
+> 0
+SELECT set_config(NULL, 'a', false);
+> ERROR 22004
+SELECT run('RESET missing');
+> ERROR 42704
+SET lock_timeout = '3s';
+> SET
+DO $$ BEGIN RESET ALL; RAISE 'undo'; EXCEPTION WHEN others THEN NULL; END $$;
+> DO
+SHOW lock_timeout;
+> lock_timeout: text
+> 3s
+> SHOW
+DO $$ DECLARE v text; BEGIN RESET ALL; SHOW lock_timeout INTO v; ASSERT v = '0'; END $$;
+> DO
+SELECT current_setting('lock_timeout'), current_setting('app.tenant') = '';
+> current_setting: text | ?column?: boolean
+> 0 | t
+
+-- Code and views see the cursors of the session.
+CREATE FUNCTION open_cursors() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT count(*) FROM pg_cursors); END $$;
+> CREATE FUNCTION
+DECLARE held CURSOR WITH HOLD FOR SELECT 1;
+> DECLARE CURSOR
+SELECT open_cursors();
+> open_cursors: bigint
+> 1
+CLOSE held;
+> CLOSE CURSOR
+SELECT open_cursors();
+> open_cursors: bigint
+> 0
+
+-- A function writes although the text of the statement does not show it.
+CREATE TABLE journal (id serial PRIMARY KEY, line text);
+> CREATE TABLE
+CREATE FUNCTION log(line text) RETURNS int LANGUAGE sql AS $$ INSERT INTO journal (line) VALUES (line) RETURNING id $$;
+> CREATE FUNCTION
+CREATE VIEW logging AS SELECT log('by a view'::text) AS id;
+> CREATE VIEW
+CREATE FUNCTION through_view() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT id FROM logging); END $$;
+> CREATE FUNCTION
+SELECT log('alone'::text);
+> log: integer
+> 1
+TABLE logging;
+> id: integer
+> 2
+SELECT through_view();
+> through_view: integer
+> 3
+START TRANSACTION; SELECT count(*) FROM journal; TABLE logging; ROLLBACK;
+> START TRANSACTION
+> count: bigint
+> 3
+> id: integer
+> 4
+> ROLLBACK
+START TRANSACTION; TABLE logging; SELECT through_view(); COMMIT;
+> START TRANSACTION
+> id: integer
+> 5
+> through_view: integer
+> 6
+> COMMIT
+START TRANSACTION READ ONLY; TABLE logging;
+> ERROR 25006
+ROLLBACK;
+> ROLLBACK
+TABLE journal;
+> id: integer | line: text
+> 1 | alone
+> 2 | by a view
+> 3 | by a view
+> 5 | by a view
+> 6 | by a view
+
+-- Prepared statements use the types that their transaction has created or changed.
+START TRANSACTION; CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE DOMAIN small AS int NOT NULL CHECK (VALUE < 10);
+> START TRANSACTION
+> CREATE TYPE
+> CREATE DOMAIN
+PREPARE feel(mood, small, unknown) AS SELECT $1 > 'sad' AS better, $2 + 1 AS next, $3::text AS note;
+> PREPARE
+EXECUTE feel('ok', 2.6, NULL);
+> better: boolean | next: integer | note: text
+> t | 4 | NULL
+EXECUTE feel('sad'::mood, '4', 5);
+> better: boolean | next: integer | note: text
+> f | 5 | 5
+COMMIT;
+> COMMIT
+EXECUTE feel('ok', 1, 'later');
+> better: boolean | next: integer | note: text
+> t | 2 | later
+START TRANSACTION; ALTER DOMAIN small DROP CONSTRAINT small_check; EXECUTE feel('ok', 10, ''); ROLLBACK;
+> START TRANSACTION
+> ALTER DOMAIN
+> better: boolean | next: integer | note: text
+> t | 11 | ''
+> ROLLBACK
+START TRANSACTION; CREATE TABLE other (); EXECUTE feel('ok', 10, '');
+> ERROR 23514
+START TRANSACTION; CREATE TABLE other (); EXECUTE feel('ok', NULL, '');
+> ERROR 23502
+START TRANSACTION; CREATE TABLE other (); EXECUTE feel('ok'::text, 1, '');
+> ERROR 42804
+START TRANSACTION; CREATE TABLE other (); EXECUTE feel('glad', 1, '');
+> ERROR 22P02

@@ -1,15 +1,16 @@
 using System.Diagnostics;
+using OrleansGeo.Localities;
 using OrleansGeo.Requests;
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Localities;
+namespace OrleansGeo.Hosting;
 
 /// <summary>
 /// Executes a request that a <see cref="RequestForwarder"/> has sent to this node. It makes one attempt and never forwards. The other node
 /// counts the request, knows its idempotency key, and starts it again if its tables have changed.
 /// </summary>
-internal sealed class ForwardedRequest(
-    GatewayServices core, RequestHandlers handlers, RowRemoval removal, RangeOperation.Forward forward, Activity? span) : IForwardingStore
+internal sealed class ForwardedRequest(Gateway gateway, GatewayServices core, RangeOperation.Forward forward, Activity? span)
+    : IForwardingStore
 {
     private RequestState? _scope;
 
@@ -38,25 +39,10 @@ internal sealed class ForwardedRequest(
             [.. answer], _scope.Seen, _scope.Cost.ServedBy, _scope.Cost.Leaseholder, core.LeaseholderHint(home), _scope.Cost.Path);
     }
 
-    async Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+    Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
     {
         _scope = new(core.Host, options, forward.Session, cancellation) { Span = span, ForwardedAs = forward.Name };
-        using var listed = core.Requests.Add(_scope, request);
-        _scope.Whole.Answers.BeginChargingFor(request, core.Memory);
-        try
-        {
-            var result = await handlers.Of(request).ExecuteAsync(_scope, request);
-            if (_scope.Whole.RowsToRemove is not null)
-            {
-                return await removal.RemoveBeforeAnswerAsync(_scope, result);
-            }
-
-            return result;
-        }
-        finally
-        {
-            _scope.Whole.Answers.Release();
-        }
+        return gateway.ExecuteAsync(_scope, request, core.Handlers.Of(request).ExecuteAsync).AsTask();
     }
 
     private bool IsKnown(ForwardedTable table) => core.View.FindTable(new(table.Database, table.Table))?.Version == table.Version;
