@@ -135,6 +135,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         RangeOperation.FindLockOwners owners => Task.FromResult<RangeOutcome>(_core.Locks.Find(owners)),
         RangeOperation.FindTableUsers users => Task.FromResult<RangeOutcome>(_core.TableUsers.FindHere(users)),
         RangeOperation.TakeSequenceValues or RangeOperation.ReturnSequenceValues => _core.Sequences.AnswerAsync(operation),
+        RangeOperation.UseTemporaryTable use => _core.Temporary.AnswerAsync(use),
         RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks or RangeOperation.CallAdvisorySession =>
             _core.Advisory.AnswerAsync(operation),
         _ => throw new UnreachableException($"A gateway does not execute {operation.GetType().Name}."),

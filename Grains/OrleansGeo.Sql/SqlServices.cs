@@ -26,12 +26,11 @@ internal sealed class SqlServices
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Records, Blocks, TableLocks) = (new(core, rows), new(this), new(core));
         _pids = new(core);
-        (Connections, Truncations) = (new(core, _pids), new(core, log));
+        (Connections, Truncations) = (new(core, _pids), new(log));
         (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));
         Statements = new(core.Host.Self.Region);
         core.DatabaseUse.AddHolder(Connections.AreAnyIn);
         Temporary = new(core, Connections);
-        core.TemporarySchemasInUse = Temporary.ListInUse;
         core.BeginTriggers = (scope, transaction) => new WriteTriggers(this, scope, transaction);
     }
 

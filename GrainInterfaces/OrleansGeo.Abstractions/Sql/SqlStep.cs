@@ -171,4 +171,8 @@ internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError
     /// <summary>True if a step with <see cref="SqlStep.MayOutlastCall"/> has not ended yet.</summary>
     [Since(3)]
     public bool IsRunning { get; init; }
+
+    /// <summary>After a commit, the encoded records of the temporary objects that it has created, changed or dropped.</summary>
+    [Since(4)]
+    public ImmutableArray<ImmutableArray<byte>> TemporaryRecords { get; init; } = [];
 }

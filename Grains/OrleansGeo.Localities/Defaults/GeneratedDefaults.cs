@@ -220,6 +220,11 @@ internal sealed class GeneratedDefaults(GatewayServices core)
             return await core.Sequences.NextAsync(scope, table, position, count);
         }
 
+        if (column.UsedSequence is { } id && TemporaryTables.HasId(id) && scope.View.TableOf(id) is { } temporary)
+        {
+            return await core.Sequences.NextAsync(scope, temporary.Info, 0, count);
+        }
+
         // The text of the default finds a sequence that this node does not know yet.
         var current = ObjectGraph.Of(core.View, table.Database).FindSequence(column.UsedSequence)?.Spec.Name ?? name;
         var (found, error) = await new CatalogReader(core).TableAsync(scope, new(table.Database, current));

@@ -48,7 +48,8 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
         table.Id, Index, Datum.FromInt64(table.ColumnIds[position]), Datum.FromInt64(table.Spec.Columns[position].SequenceGeneration));
 
     /// <summary>The least number of values that a node takes at once.</summary>
-    public int Block => Math.Min(Sequence.Cache ?? (table.Spec.Locality is TableLocality.RegionalByRow ? RegionalBlock : 1), BlockMax);
+    public int Block => TemporaryTables.HasId(table.Id) ? 1
+        : Math.Min(Sequence.Cache ?? (table.Spec.Locality is TableLocality.RegionalByRow ? RegionalBlock : 1), BlockMax);
 
     /// <summary>True if a node takes its next block before it needs it, because the counter is far from most regions of the rows.</summary>
     public bool IsTakenAhead => Block > 1 && table.Spec.Locality is TableLocality.RegionalByRow;

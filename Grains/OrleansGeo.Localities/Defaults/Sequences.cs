@@ -28,12 +28,20 @@ internal sealed class Sequences(GatewayServices core)
     public async Task<(long[]? Values, GeoError? Error)> NextAsync(RequestState scope, TableDescriptor table, int position, int count)
     {
         var counter = new SequenceCounter(core, table, position);
-        var supply = SupplyOf(counter);
         if (count == 0)
         {
             return ([], null);
         }
 
+        // The counter of a temporary table is in memory, and has one user.
+        if (TemporaryTables.HasId(table.Id))
+        {
+            var (first, error) = await counter.TakeAsync(scope, count);
+            long[] taken = [.. counter.ValuesFrom(first, error is null ? count : 0)];
+            return taken.Length == count ? (taken, null) : (null, error ?? counter.Exhausted());
+        }
+
+        var supply = SupplyOf(counter);
         if ((!supply.IsBusy || supply is { IsTakingAhead: true, Waiting: [] }) && supply.Values.Count >= count)
         {
             var values = supply.Take(count);

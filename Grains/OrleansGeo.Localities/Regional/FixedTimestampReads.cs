@@ -139,7 +139,8 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     /// it then asks other replicas that must have resolved the timestamp, and the leaseholder.
     /// </summary>
     public Task<CallEnd> AskAsync(RequestState scope, Key route, bool before, FixedReadTimestamp pin, RangeOperation operation) =>
-        LockedTableReads.FindLocked(core, scope, route, before) is { } locked
+        TemporaryTables.HasKey(route) ? core.Temporary.AskAsync(scope, route, before, operation)
+        : LockedTableReads.FindLocked(core, scope, route, before) is { } locked
             ? new LockedTableReads(core, locked, pin).ReadAsync(scope, part => AskReplicasAsync(part, route, before, pin, operation))
             : AskReplicasAsync(scope, route, before, pin, operation);
 

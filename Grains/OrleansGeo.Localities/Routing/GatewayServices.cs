@@ -19,7 +19,7 @@ internal sealed class GatewayServices
     public GatewayServices(IGatewayHost host, NodeMemory? memory = null)
     {
         (Host, Memory) = (host, memory ?? NodeMemory.ForHeap());
-        Availability = new(host);
+        (Availability, Temporary, Router) = (new(host), new(host), new() { Host = host });
         TableUsage = new(host.Time);
         SpillQuota = new(host.Spilling);
         (ReadReplicas, Advisory) = (new(this), new(this));
@@ -44,7 +44,7 @@ internal sealed class GatewayServices
     /// <summary>Receives changes and slow requests, or null.</summary>
     public IRequestLog? Log { get; set; }
 
-    public RangeRouter Router { get; } = new();
+    public RangeRouter Router { get; }
 
     public RangeAvailability Availability { get; }
 
@@ -58,8 +58,7 @@ internal sealed class GatewayServices
 
     public AdvisorySessions Advisory { get; }
 
-    /// <summary>Returns the temporary schemas that the open connections of this node have, or can return to. SQL sets it.</summary>
-    public Func<IReadOnlySet<string>>? TemporarySchemasInUse { get; set; }
+    public TemporaryRoutes Temporary { get; }
 
     /// <summary>Begins the triggers for writes outside of a statement. SQL sets it.</summary>
     public Func<RequestState, TransactionState, ITriggerRun> BeginTriggers { get; set; } = null!;

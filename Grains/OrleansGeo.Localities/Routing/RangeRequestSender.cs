@@ -81,6 +81,11 @@ internal sealed class RangeRequestSender
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<CallEnd> RunAsync()
     {
+        if (TemporaryTables.HasKey(_route))
+        {
+            return await _core.Temporary.AskAsync(_scope, _route, _before, _operation);
+        }
+
         while (true)
         {
             var range = _core.Router.Find(_core.View, _route, _before);

@@ -15,10 +15,19 @@ internal sealed class RangeRouter
     private ImmutableSortedDictionary<Key, RangeDescriptor>? _source;
     private RangeDescriptor[] _base = [];
     private SortedStarts _starts = new([]);
+    private RangeDescriptor? _temporary;
+
+    /// <summary>The node that counts as the only replica of temporary tables.</summary>
+    public IGatewayHost? Host { get; init; }
 
     /// <summary>The range that holds a key; null when none is known.</summary>
     public RangeDescriptor? Find(SystemView view, Key key)
     {
+        if (TemporaryTables.HasKey(key))
+        {
+            return FindTemporary(key, before: false);
+        }
+
         UpdateBase(view);
         var known = _base.Length == 0 ? null : At(_starts.LastAtOrBefore(key.Span), key);
         foreach (var learnt in _learnt)
@@ -37,6 +46,11 @@ internal sealed class RangeRouter
 
     private RangeDescriptor? FindBefore(SystemView view, Key end)
     {
+        if (TemporaryTables.HasKey(end))
+        {
+            return FindTemporary(end, before: true);
+        }
+
         UpdateBase(view);
         RangeDescriptor? known = null;
         for (var i = _starts.LastAtOrBefore(end.Span); i >= 0 && known is null; i--)
@@ -252,6 +266,12 @@ internal sealed class RangeRouter
 
         // Leaseholders that are still needed are learned again, at the cost of one hop each.
         _leaseholders.Clear();
+    }
+
+    private RangeDescriptor FindTemporary(Key key, bool before)
+    {
+        var table = TemporaryTables.IdOf(key, before);
+        return _temporary = _temporary?.PartitionId == table ? _temporary : TemporaryRoutes.RangeOf(table, Host!.Self.Id);
     }
 
     private RangeDescriptor? At(int position, Key key) =>

@@ -54,7 +54,10 @@ internal sealed class RequestState
     public RequestName? ForwardedAs { get; init; }
 
     /// <summary>The catalog in which the request finds the definitions of tables.</summary>
-    public SystemView View => _schema.Draft?.View ?? Host.System;
+    public SystemView View => _schema.Draft?.View ?? SessionView;
+
+    /// <summary>That catalog without the uncommitted changes of its transaction.</summary>
+    public SystemView SessionView => _whole.Temporary?.View ?? Host.System;
 
     /// <summary>
     /// When the request began. Its retries keep this time: if two requests need the same rows, the earlier one goes first. No two requests

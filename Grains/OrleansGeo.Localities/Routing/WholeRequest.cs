@@ -40,6 +40,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>.</summary>
     public List<(TableDescriptor Table, Key Row)>? RowsToRemove { get; set; }
 
+    /// <summary>The temporary objects of the connection that has sent the request; null if it has never had any.</summary>
+    public ITemporaryTables? Temporary { get; set; }
+
     public List<WriteTurn>? Turns { get; set; }
 
     /// <summary>The request of a client for which it works. A step of a transaction takes that of the transaction.</summary>

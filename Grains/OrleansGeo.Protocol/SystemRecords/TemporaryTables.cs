@@ -1,16 +1,31 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>Finds the temporary tables and sequences of connections in the catalog. Pure. See docs/adr/0066.</summary>
+/// <summary>
+/// Tells temporary tables, sequences, views and functions from permanent ones. Their ids are above all that the catalog assigns, so a key
+/// shows that no range has it. Pure. See docs/adr/0094.
+/// </summary>
 internal static class TemporaryTables
 {
-    /// <summary>Each has a range, and one write of the catalog removes all of a connection.</summary>
+    /// <summary>The node keeps their definitions in memory.</summary>
     public const int OfConnectionMax = 100;
 
-    public const int OfDatabaseMax = 2_000;
+    public const long FirstId = 1L << 60;
 
-    /// <summary>Returns those of all connections and databases.</summary>
-    public static IEnumerable<TableRecord> In(SystemView view) =>
-        view.Tables.Values.Where(static table => TemporaryNames.IsTable(table.Info.Spec.Name));
+    /// <summary>The keys of all temporary tables.</summary>
+    public static KeySpan Keys { get; } = new(TableKeys.Prefix(FirstId), TableKeys.All.End);
+
+    public static bool HasId(long id) => id >= FirstId;
+
+    public static bool HasKey(Key key) => Keys.Contains(key);
+
+    /// <summary>Returns the id of the table with a key, or with <paramref name="before"/> that with the last keys before it.</summary>
+    public static long IdOf(Key key, bool before)
+    {
+        // The end of the span of a table may be shorter than an id.
+        Span<byte> prefix = stackalloc byte[Keys.Start.Length];
+        key.Span[..Math.Min(key.Length, prefix.Length)].CopyTo(prefix);
+        return TableKeys.TableOf(prefix) - (before && key.Length <= prefix.Length ? 1 : 0);
+    }
 
     /// <summary>Returns those in the schema of one connection.</summary>
     public static IEnumerable<TableDescriptor> In(SystemView view, string database, string schema) =>

@@ -102,6 +102,7 @@ internal static class NodeTraces
         RangeOperation.FindTableUsers => "find-table-users",
         RangeOperation.TakeSequenceValues => "take-sequence-values",
         RangeOperation.ReturnSequenceValues => "return-sequence-values",
+        RangeOperation.UseTemporaryTable => "use-temporary-table",
         RangeOperation.TakeAdvisoryLock => "take-advisory-lock",
         RangeOperation.ReleaseAdvisoryLocks => "release-advisory-locks",
         RangeOperation.CallAdvisorySession => "call-advisory-session",

@@ -43,6 +43,9 @@ internal sealed class CatalogDraft : ICatalogDraft
 
     public LockHolder Holder { get; }
 
+    /// <summary>The temporary objects of its session; null if that has none. The catalog gets nothing of their changes.</summary>
+    public ITemporaryTables? Temporary { get; set; }
+
     /// <summary>
     /// A timestamp at or above all writes of others to its exclusive tables, and all index entries that were built for it.
     /// </summary>
@@ -58,7 +61,7 @@ internal sealed class CatalogDraft : ICatalogDraft
     {
         get
         {
-            var (shared, definitions, databases) = (_core.View, Transaction.Definitions, Transaction.Databases);
+            var (shared, definitions, databases) = (Temporary?.View ?? _core.View, Transaction.Definitions, Transaction.Databases);
             if (_view is not { } known || !ReferenceEquals(known.Shared, shared) || known.Definitions != definitions
                 || known.Databases != databases)
             {
@@ -79,13 +82,23 @@ internal sealed class CatalogDraft : ICatalogDraft
         .SetItems(Transaction.Definitions.Where(one => HoldOf(one.Key) is { IsFilled: true })
             .Select(one => KeyValuePair.Create(one.Key, one.Value with { LoadedAt = SettledAt.Next })))
         .RemoveRange(Transaction.Definitions.Where(one => IsNew(one.Key) && DroppedTables.IsKeptName(one.Value.Spec.Name))
-            .Select(static one => one.Key));
+            .Select(static one => one.Key).Concat(Transaction.Definitions.Keys.Where(TemporaryTables.HasId)));
+
+    /// <summary>The definitions that a commit gives to its session. No read of the past needs their history.</summary>
+    public IEnumerable<TableDescriptor> TemporaryResult => Transaction.Definitions.Values
+        .Where(static table => TemporaryTables.HasId(table.Id))
+        .Select(static table => table with
+        {
+            Earlier = [],
+            Lineage = table.Lineage is { } line ? line with { FilledAt = HlcTimestamp.Zero.Next } : null,
+        });
 
     /// <summary>True if a commit changes the catalog.</summary>
     public bool HasChanges => !Transaction.Databases.IsEmpty || !Result.IsEmpty;
 
     /// <summary>The tables that it holds and that others know, as it has found them.</summary>
-    public IEnumerable<TableDescriptor> SharedTables => _held.Values.Select(static held => held.Before).OfType<TableDescriptor>();
+    public IEnumerable<TableDescriptor> SharedTables =>
+        _held.Values.Select(static held => held.Before).OfType<TableDescriptor>().Where(static table => !TemporaryTables.HasId(table.Id));
 
     public bool Has(long table) => _held.ContainsKey(table) || Transaction.Definitions.ContainsKey(table);
 
@@ -134,6 +147,11 @@ internal sealed class CatalogDraft : ICatalogDraft
     /// <summary>Adds definitions to its transaction. The cost does not grow with the number of earlier ones.</summary>
     public void Define(ImmutableSortedDictionary<long, TableDescriptor> changed)
     {
+        foreach (var id in changed.Keys.Where(id => TemporaryTables.HasId(id) && _held.TryAdd(id, new(null) { IsExclusive = true })))
+        {
+            Temporary!.Add(id);
+        }
+
         var before = Transaction.Definitions;
         Transaction.Definitions = before.SetItems(changed);
         if (_view is { } known && known.Definitions == before)

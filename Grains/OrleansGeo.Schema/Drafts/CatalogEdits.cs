@@ -66,6 +66,10 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
     private readonly ObjectGraph _before = ObjectGraph.Of(view, database.Name);
     private long _nextId = firstId;
+    private long _nextTemporaryId;
+
+    /// <summary>The first of the ids that the changes of temporary objects may take.</summary>
+    public long FirstTemporaryId { init => _nextTemporaryId = value; }
 
     /// <summary>The snapshot after the changes.</summary>
     public SystemView View { get; private set; } = view;
@@ -125,9 +129,11 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             .ToImmutableSortedDictionary(static identity => identity, after.FindRecord);
         var rules = new UseRules(_before, changed);
         Needed.AddRange(rules.Needed.Select(static record => record.Id));
+        FollowInTemporary(after, changed.Keys);
 
         // No query asks the range of a view, and not all ask that of a routine. So their tables must refuse the former definition.
-        var records = changed.Keys.Select(_before.FindRecord).OfType<TableDescriptor>().ToList();
+        var records =
+            changed.Keys.Where(static id => !TemporaryTables.HasId(id)).Select(_before.FindRecord).OfType<TableDescriptor>().ToList();
         var tables = records.SelectMany(_before.SourcesOf).Concat(records.SelectMany(TablesOfRoutines))
             .Where(one => one.Spec.Kind == RecordKind.Table && !changed.ContainsKey(one.Identity)).DistinctBy(static one => one.Id);
         return rules.Check()
@@ -149,6 +155,28 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
         static byte[] Encode(TableDescriptor one) =>
             SystemRecords.Encode(HeldTables.WithoutHold(one) with { SchemaVersion = 1, MinSchemaVersion = 0, Earlier = [] });
+    }
+
+    private ref long NextIdFor(TableSpec table) =>
+        ref TemporaryNames.IsInSession(QualifiedNames.SchemaOf(table.Name)) ? ref _nextTemporaryId : ref _nextId;
+
+    // Temporary objects hold nothing that they need, because that would write the catalog.
+    private void FollowInTemporary(ObjectGraph after, IEnumerable<long> changed)
+    {
+        TableDescriptor[] users =
+        [
+            .. changed.SelectMany(id => after.UsesOf(id).Select(static one => one.User).Append(after.FindRecord(id)))
+                .OfType<TableDescriptor>().Where(static record => TemporaryTables.HasId(record.Id)).DistinctBy(static record => record.Id)
+                .Select(record => TemporaryUses.Follow(record, _before, after))
+                .Where(record => !record.UsedDefinitions.SequenceEqual(after.FindRecord(record.Identity)!.UsedDefinitions)),
+        ];
+        if (users.Length > 0)
+        {
+            View = DraftViews.With(View, users);
+            Changed = Changed.SetItems(users.Select(static one => KeyValuePair.Create(one.Id, one)));
+        }
+
+        Needed.RemoveAll(_ => Changed.Keys.All(TemporaryTables.HasId));
     }
 
     private bool HasChanged(TableDescriptor planned) => _before.FindRecord(planned.Identity) is not { } now || !IsAsPlanned(now, planned);
@@ -249,7 +277,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         }
 
         var keys = normal.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true });
-        return Write(before: null, ForeignKeyStates.With(TableEdits.Create(database, normal, ref _nextId), keys));
+        return Write(before: null, ForeignKeyStates.With(TableEdits.Create(database, normal, ref NextIdFor(spec)), keys));
     }
 
     private GeoError? Drop(TableDescriptor table, TableEdit edit)
@@ -319,7 +347,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             return Write(table, IndexSteps.Removed(table, table.IndexStates[position].Id));
         }
 
-        var id = _nextId++;
+        var id = NextIdFor(table.Spec)++;
         var indexed = IndexSteps.Set(IndexSteps.Added(table, index, id), new(id, IndexPhase.Ready));
         Work.Add(new RowWork.BuildIndex(indexed, id));
         return Write(table, indexed);
@@ -327,7 +355,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
 
     private GeoError? Replace(TableDescriptor table, TableReplacement change)
     {
-        var (work, error) = Successors.Plan(View, database, table, change, ref _nextId);
+        var (work, error) = Successors.Plan(View, database, table, change, ref NextIdFor(table.Spec));
         if (work is null)
         {
             return error;

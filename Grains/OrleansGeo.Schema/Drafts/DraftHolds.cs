@@ -5,7 +5,8 @@ namespace OrleansGeo.Schema.Drafts;
 /// <summary>
 /// Gets the tables of a draft. A table is first held, which excludes other changes of it. It is closed before the transaction relies on its
 /// rows or commits: other transactions stop beginning to use it, those that use it end, and its ranges refuse all versions but those of
-/// the draft. So every write under the earlier definition is in the logs by then. Each method returns null, or the error that ends it.
+/// the draft. So every write under the earlier definition is in the logs by then. A temporary table is exclusive from the start. Each
+/// method returns null, or the error that ends it.
 /// </summary>
 internal sealed class DraftHolds(GatewayServices core, DraftServices services, CatalogDraft draft)
 {
@@ -59,6 +60,12 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     {
         TableDescriptor[] wanted =
             [.. tables.Distinct().Where(id => !draft.Has(id)).Select(id => planned.TableOf(id)?.Info).OfType<TableDescriptor>()];
+        foreach (var temporary in wanted.Where(static table => TemporaryTables.HasId(table.Id)))
+        {
+            draft.NoteHeld(temporary.Id, new(temporary) { IsExclusive = true });
+        }
+
+        wanted = Array.FindAll(wanted, table => !draft.Has(table.Id));
         if (wanted.Length == 0)
         {
             return null;
@@ -110,6 +117,11 @@ internal sealed class DraftHolds(GatewayServices core, DraftServices services, C
     /// <summary>Waits for the transactions that use older versions of a held table, and then makes its ranges refuse these.</summary>
     public async Task<GeoError?> FenceAsync(RequestState scope, long table)
     {
+        if (TemporaryTables.HasId(table))
+        {
+            return null;
+        }
+
         ImmutableArray<TableFence> fences = [new(table, RecordOf(table).MinSchemaVersion)];
         return await AwaitUnusedAsync(scope, fences) ?? await EnforceAsync(scope, fences);
     }

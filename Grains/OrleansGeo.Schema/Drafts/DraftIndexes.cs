@@ -33,9 +33,13 @@ internal sealed class DraftIndexes(GatewayServices core, DraftServices services,
         GeoError? error = null;
         if (!draft.HasOnlyOwnRows(table.Id))
         {
-            error = await holds.MakeExclusiveAsync(scope, [table.Id])
-                ?? await holds.ChangeAsync(scope, [table.Id], now => Noted(now, work.Index))
-                ?? await FillAsync(scope, draft.Usable(alone), 0, draft.Transaction.Writes);
+            if (!TemporaryTables.HasId(table.Id))
+            {
+                error = await holds.MakeExclusiveAsync(scope, [table.Id])
+                    ?? await holds.ChangeAsync(scope, [table.Id], now => Noted(now, work.Index));
+            }
+
+            error ??= await FillAsync(scope, draft.Usable(alone), 0, draft.Transaction.Writes);
         }
 
         return error ?? await AddOwnRowsAsync(scope, alone);

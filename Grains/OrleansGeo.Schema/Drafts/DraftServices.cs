@@ -44,6 +44,7 @@ internal sealed class DraftServices
     public static GeoError Unfinished(GeoError? last, string what) => last switch
     {
         { Kind: GeoErrorKind.StorageFull or GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable } => last,
+        _ when last == TemporaryRoutes.Unreachable => TemporaryRoutes.Unreachable,
         _ => GatewayServices.Deadline(last is null ? $"{what} in time" : $"{what}: {last.Detail}"),
     };
 

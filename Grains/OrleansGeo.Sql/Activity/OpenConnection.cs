@@ -33,6 +33,9 @@ internal sealed class OpenConnection(IGatewayHost host, SqlSessionLink link, str
     /// <summary>The id that its database had at its last batch.</summary>
     public long? DatabaseId { get; set; }
 
+    /// <summary>Its temporary objects; null until it creates one.</summary>
+    public TemporaryStore? Temporary { get; set; }
+
     /// <summary>The session, which a running batch changes. Each batch has another object.</summary>
     public SessionState State { get; private set; } = null!;
 

@@ -13,6 +13,9 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
     private int _sweepAt = SweptMin;
     private bool _isWatching;
 
+    /// <summary>Called within a second after a connection has closed.</summary>
+    public Action<OpenConnection>? OnClosed { get; set; }
+
     /// <summary>Returns those that are not closed.</summary>
     public IEnumerable<OpenConnection> List()
     {
@@ -111,10 +114,11 @@ internal sealed class OpenConnections(GatewayServices core, ProcessIds pids)
 
     private void RemoveClosed()
     {
-        foreach (var (pid, _) in _byPid.Where(static one => one.Value.Link.IsClosed).ToArray())
+        foreach (var (pid, connection) in _byPid.Where(static one => one.Value.Link.IsClosed).ToArray())
         {
             _byPid.Remove(pid);
             pids.Release(pid);
+            OnClosed?.Invoke(connection);
         }
 
         _sweepAt = SweptMin + (2 * _byPid.Count);

@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// Commits an <see cref="OpenBlock"/>. Until now its writes were only in this node's memory, and its row locks in that of the leaseholders.
 /// <list type="number">
 /// <item>The deferred foreign keys are checked, and the ON COMMIT actions of temporary tables run. Both are ordinary statements, so they
-/// wait for locks and restart after a conflict.</item>
+/// wait for locks and restart after a conflict. <see cref="TemporaryCommit"/> then takes the temporary rows out of the block.</item>
 /// <item><see cref="SqlCommit"/> turns the reads, writes and locks into a plan. A transaction without writes needs no consensus: its reads
 /// were valid at one timestamp, so only its locks are confirmed. A small update of a hot row joins the pipeline of that row.</item>
 /// <item><see cref="TransactionCoordinator"/> writes the rows. One range takes them as one log entry. Several ranges take intents in
@@ -27,7 +27,7 @@ internal static class BlockCommit
 
     /// <summary>Returns the timestamp of the writes, which is zero if none were committed, and the error.</summary>
     public static Task<(HlcTimestamp At, GeoError? Error)> RunAsync(SqlServices sql, OpenBlock block, RequestState scope) =>
-        block.State.Writes.Deferred.Pending.IsEmpty && TemporarySchema.Of(block.Settings) is null
+        block.State.Writes.Deferred.Pending.IsEmpty && block.Temporary is null && TemporarySchema.Of(block.Settings) is null
             ? CommitAsync(sql, block, scope)
             : CheckAndCommitAsync(sql, block, scope);
 
@@ -55,7 +55,7 @@ internal static class BlockCommit
             (_, error) = await new BlockRunner(sql, block, scope, s_checkAll).RunAsync(s_checkAllPart);
         }
 
-        error ??= await CommitActions.RunAsync(sql, block, scope);
+        error ??= await TemporaryCommit.PrepareAsync(sql, block, scope);
         if (error is not null)
         {
             return (HlcTimestamp.Zero, error);

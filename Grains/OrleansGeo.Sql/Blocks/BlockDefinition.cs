@@ -35,18 +35,35 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
             user: request.Scope.Options.SignedIn ?? text.Connection?.User);
         _run = new(sql, draft);
         var changed = DefinitionRunner.DatabaseOf(sql.DefinitionOf(request), statement);
-        var (mayDefine, isAllowed) = (text.Rights.Include(block.Database, new(RightLevel.Admin, changed)), true);
+        var (mayDefine, isAllowed, needsCatalog) = (text.Rights.Include(block.Database, new(RightLevel.Admin, changed)), true, false);
+        var creates = TemporaryStatements.Creates(statement, PathOf());
+        TemporarySchema.CheckKept(request.Scope, block.Database, text.Connection);
         var notices = await _run.RunAsync(request.Scope, Plan);
+        if (needsCatalog)
+        {
+            await block.DraftAsync(request.Scope);
+            notices = await _run.RunAsync(request.Scope, Plan);
+        }
+
         StepErrors.Require(isAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
-        TemporarySchema.CheckKept(core.View, block.Database, text.Connection);
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
 
+        // Only a change of temporary objects may rely on the catalog that this node happens to have.
         DefinitionPlan Plan(SystemView view)
         {
-            var database = statement is DatabaseStatement ? view.Databases.GetValueOrDefault(changed) : DatabaseIn(view, draft);
-            var plan = DefinitionPlanner.Plan(statement, database, view, context, view.Version, text.Connection);
-            isAllowed = mayDefine || TemporaryStatements.ChangesOnlyOwn(plan, text.Connection);
-            return isAllowed ? plan : new();
+            try
+            {
+                var database = statement is DatabaseStatement ? view.Databases.GetValueOrDefault(changed) : DatabaseIn(view, draft);
+                var plan = DefinitionPlanner.Plan(statement, database, view, context, view.Version, text.Connection);
+                var isOwn = TemporaryStatements.ChangesOnlyOwn(plan, text.Connection);
+                (isAllowed, needsCatalog) = (mayDefine || isOwn, !block.HasCurrentCatalog && !(isOwn && (creates || plan.Steps.Count > 0)));
+                return isAllowed && !needsCatalog ? plan : new();
+            }
+            catch (SqlException failure) when (!block.HasCurrentCatalog && !(creates && failure.State == SqlStates.DuplicateTable))
+            {
+                needsCatalog = true;
+                return new();
+            }
         }
     }
 
@@ -55,8 +72,11 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
     public async Task<CatalogDraft> BeginAsync(DefinitionStatement statement)
     {
         await CheckAsync(statement);
-        return await block.DraftAsync(request.Scope);
+        return await block.DraftAsync(request.Scope, mayBeTemporary: statement is not DatabaseStatement);
     }
+
+    private SearchPath PathOf() =>
+        SessionSettings.PathOf(request.Whole.Sql.Connection, DatabaseSchemas.In(request.Scope.View, block.Database));
 
     // The regions and goals stay those with which the draft has begun.
     private DatabaseRecord DatabaseIn(SystemView view, CatalogDraft draft) =>
@@ -79,7 +99,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
             throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);
         }
 
-        var path = SessionSettings.PathOf(request.Whole.Sql.Connection, DatabaseSchemas.In(request.Scope.View, block.Database));
+        var path = PathOf();
         if (request.Part.Inner is not null && path.Temporary is null && TemporaryStatements.Creates(statement, path))
         {
             throw StatementRestart.For(StatementNeeds.TemporarySchema, TemporaryStatements.NeedsConnection(0).Message);

@@ -72,7 +72,8 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <exception cref="StoreFailedException">A table has no rows at the snapshot, and earlier reads have changed since.</exception>
     public async ValueTask BeginRunAsync(RequestState scope, PartPlan plan, bool isReadOnly)
     {
-        if (plan.ReadsRows && IsDue)
+        // No other transaction changes a temporary table, so a block that has no fixed snapshot asks no leaseholder for one.
+        if (plan.ReadsRows && IsDue && (isReadOnly || Queries is not null || !IsOnlyTemporary(plan)))
         {
             await TakeAsync(scope, isReadOnly);
         }
@@ -231,6 +232,9 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         block.State.FirstReads.Pinned = _pinned = [];
         return true;
     }
+
+    private static bool IsOnlyTemporary(PartPlan plan) =>
+        !plan.Tables.IsEmpty && plan.Tables.All(static table => TemporaryTables.HasId(table.Id));
 
     // A block that may still write at SERIALIZABLE pays no round trip between regions for its snapshot.
     private async Task TakeAsync(RequestState scope, bool isReadOnly)

@@ -31,6 +31,15 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Its changes of the schema and its locked tables; null until the first.</summary>
     public CatalogDraft? Draft { get; private set; }
 
+    /// <summary>The temporary objects of its session; null while that has no temporary schema.</summary>
+    public ITemporaryTables? Temporary { get; private set; }
+
+    /// <summary>The catalog as its statements see it.</summary>
+    public SystemView View => Draft?.View ?? Temporary?.View ?? sql.Core.View;
+
+    /// <summary>True once its draft knows of all changes of the catalog that returned before it began.</summary>
+    public bool HasCurrentCatalog { get; private set; }
+
     /// <summary>Completes when the tables of its draft are free again, or when that is left to a later recovery.</summary>
     public Task DraftEnded { get; private set; } = Task.CompletedTask;
 
@@ -80,17 +89,24 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     };
 
     /// <summary>Returns its draft, and begins one if it has none.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="mayBeTemporary">The caller may change only temporary tables, so it asks no other node if the session has some.</param>
     /// <exception cref="StoreFailedException">The catalog could not be read, or lacks the database.</exception>
-    public async Task<CatalogDraft> DraftAsync(RequestState scope)
+    public async Task<CatalogDraft> DraftAsync(RequestState scope, bool mayBeTemporary = false)
     {
         // A later statement may miss a change of another session. Its holds or the commit then find that out.
+        var core = sql.Core;
+        if (!HasCurrentCatalog && !(mayBeTemporary && Temporary is not null))
+        {
+            StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
+            HasCurrentCatalog = true;
+        }
+
         if (Draft is null)
         {
-            var core = sql.Core;
-            StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
             var record = core.View.Databases.GetValueOrDefault(database)
                 ?? throw new StoreFailedException(CatalogReader.NoDatabase(database));
-            scope.Schema.Draft = Draft = new(core, record, State, Holder);
+            scope.Schema.Draft = Draft = new(core, record, State, Holder) { Temporary = Temporary };
             Draft.NoteAdvisorySession(_advisory?.Session ?? 0);
         }
 
@@ -132,6 +148,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         Holder.ReleaseAll();
         EndAdvisory();
         sql.RecentCommits.End(State.Nearby?.Kept ?? KeptWrites.None);
+        (Temporary as RemoteTemporaryTables)?.End();
         State.Clear();
         Snapshot.Queries?.Clear();
         DraftEnded = Draft is null ? DraftEnded : sql.Drafts.Recovery.EndAsync(Draft.Record.Id);
@@ -140,7 +157,8 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Applies the settings of a statement. The first statement chooses the isolation.</summary>
     public void TakeSettings(ImmutableSortedDictionary<string, string> settings)
     {
-        Settings = settings;
+        (Settings, Temporary) = (settings, Temporary ?? sql.Temporary.Find(settings));
+        Draft?.Temporary = Temporary;
         if (IsEmpty && SessionSettings.IsSnapshotIsolation(Settings))
         {
             Snapshot.Isolate();

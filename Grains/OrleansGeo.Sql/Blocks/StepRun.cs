@@ -114,6 +114,7 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
         {
             ReadAt = State.ReadAt ?? HlcTimestamp.Zero,
             CommittedAt = HlcTimestamp.Later(committedAt, NewestCommitSeen()),
+            TemporaryRecords = error is null && Sent.End != SqlStepEnd.Discard ? EncodeTemporaryRecords() : [],
             Changes = changes,
         };
     }
@@ -185,6 +186,9 @@ internal readonly struct StepRun(SqlServices sql, OpenBlock block, RequestState 
             block.TakeSettings(SessionContext.Apply(block.Settings, changes));
         }
     }
+
+    private ImmutableArray<ImmutableArray<byte>> EncodeTemporaryRecords() =>
+        block.Draft is { } draft ? [.. draft.TemporaryResult.Select(static one => SystemRecords.Encode(one).ToImmutableArray())] : [];
 
     private HlcTimestamp NewestCommitSeen() => State.Nearby?.Kept.NewestShown ?? HlcTimestamp.Zero;
 

@@ -87,7 +87,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
 
         StepErrors.Require(RefusalOf(request, statement));
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement));
-        TemporarySchema.CheckKept(core.View, request.Database, statement is DatabaseStatement ? null : request.Connection);
+        TemporarySchema.CheckKept(request.Scope, request.Database, statement is DatabaseStatement ? null : request.Connection);
         var user = request.Scope.Options.SignedIn ?? request.Connection?.User;
         var context = ContextOf(NowOf(request.Connection, origin.At), origin.Region, SessionTimes.Of(request.Connection), user: user);
         var version = core.View.Version;

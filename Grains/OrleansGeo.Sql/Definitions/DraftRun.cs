@@ -64,16 +64,13 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             (_now, _connection) = (plan.Now ?? _core.Defaults.Clock.Read(), plan.Connection);
             DraftPlacement.ReplaceMoves(plan, view, draft);
 
-            var (firstId, error) = await _holds.TakeIdsAsync(scope, plan.Steps.Sum(step => step.Edit.IdsIn(draft.Database.Spec)));
-            StepErrors.Require(error);
-            var inputs = new DefaultInputs(_now, scope.Options.Region ?? _core.Host.Self.Region, 0);
-            var edits = new CatalogEdits(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0));
+            var edits = await BeginEditsAsync(scope, plan, view);
             var causes = await _core.Host.ScanBesideAsync(() => Apply(plan, edits));
             await RequireVersionAsync(scope, edits);
             var deferred = PendingDefinitions.Follow(draft.Transaction.Writes.Deferred, plan, view, edits);
 
             var read = edits.Work.SelectMany(static work => work.Tables).Select(static table => table.Id);
-            error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.Needed));
+            var error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.Needed));
             if (!ReferenceEquals(error, DraftHolds.Outdated) || scope.IsOver)
             {
                 StepErrors.Require(error);
@@ -127,6 +124,23 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var (at, _, error) = await rows.RunAsync(name, anchor, notBefore);
             return (at, error);
         }
+    }
+
+    private async Task<CatalogEdits> BeginEditsAsync(RequestState scope, DefinitionPlan plan, SystemView view)
+    {
+        var ids = plan.Steps.ToLookup(TemporaryStatements.IsInSession, step => step.Edit.IdsIn(draft.Database.Spec));
+        if (ids.Contains(true) && draft.Temporary is null)
+        {
+            throw TemporaryStatements.NeedsConnection(plan.Offset);
+        }
+
+        var (firstId, error) = await _holds.TakeIdsAsync(scope, ids[false].Sum());
+        StepErrors.Require(error);
+        var inputs = new DefaultInputs(_now, scope.Options.Region ?? _core.Host.Self.Region, 0);
+        return new(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0))
+        {
+            FirstTemporaryId = ids.Contains(true) ? _core.Temporary.TakeIds(ids[true].Sum()) : 0,
+        };
     }
 
     // Tables that are closed one after the other can each wait for a transaction that waits for the other.

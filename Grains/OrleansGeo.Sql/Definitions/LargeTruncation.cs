@@ -67,7 +67,7 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
             throw new SqlException(SqlStates.SerializationFailure, "a large TRUNCATE cannot be optimistic; begin the transaction again");
         }
 
-        var run = new DraftRun(sql, await block.DraftAsync(_scope));
+        var run = new DraftRun(sql, await block.DraftAsync(_scope, mayBeTemporary: true));
         await ReplanningAsync(run.RunAsync(_scope, view => new() { Steps = [.. Steps(), .. Restarts(view)] }));
         return Result;
     }

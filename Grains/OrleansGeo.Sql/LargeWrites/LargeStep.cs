@@ -58,7 +58,7 @@ internal sealed class LargeStep(
 
     private async Task<SqlResult> RunInChunksAsync(SqlLargeWrite large)
     {
-        var draft = await block.DraftAsync(_scope);
+        var draft = await block.DraftAsync(_scope, mayBeTemporary: true);
         var plan = await HoldAsync(draft);
         (block.HasTriedToChange, HasStoredRows) = (true, true);
         var copy = large.IsOfCopy ? block.Copy = OpenCopy.Continue(block.Copy, large, request, sql.Core.Host.Time) : null;
@@ -121,14 +121,14 @@ internal sealed class LargeStep(
         }
 
         TableDescriptor[] open = [.. LargeWrite.TablesWrittenBy(plan).Where(table => block.Draft?.Has(table.Id) != true)];
-        var others = open.Where(table => block.State.Tables.Find(table.Id) is null);
+        var others = open.Where(table => block.State.Tables.Find(table.Id) is null && !TemporaryTables.HasId(table.Id));
         ImmutableArray<TableFence> fences = [.. others.Select(static table => new TableFence(table.Id, table.SchemaVersion + 1))];
         return Array.TrueForAll(open, table => table.Hold is null && DraftHolds.IsSettled(table, database: null))
             && (fences.IsEmpty || await sql.Core.TableUsers.AwaitNoneAsync(_scope.Fork(s_optionalWait), fences, holder: null) is null);
     }
 
     private async Task<bool> TryMakeRoomAsync() => HasStoredRows = block.State.Limits.IsHalfUsedBy(block.State.Writes)
-        && await new PrivateTables(sql, block, await block.DraftAsync(_scope), _scope).MakeRoomAsync();
+        && await new PrivateTables(sql, block, await block.DraftAsync(_scope, mayBeTemporary: true), _scope).MakeRoomAsync();
 
     private async Task<SqlResult?> TryOrdinaryAsync()
     {

@@ -313,6 +313,11 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset);
         }
 
+        if (bound is not ReadBound.StrongRead && plan.Tables.Any(static table => TemporaryTables.HasId(table.Id)))
+        {
+            throw SqlException.Unsupported("a temporary table in a query of stale rows or of the past", part.Offset);
+        }
+
         return new(plan, context, bound);
     }
 

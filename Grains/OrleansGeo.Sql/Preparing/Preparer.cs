@@ -105,7 +105,7 @@ internal sealed class Preparer(
         }
     }
 
-    // Other nodes may know a table, a column, a unique index, a type, a label or the temporary tables of the connection already.
+    // Other nodes may know a table, a column, a unique index, a type or a label already.
     private bool MayBeOutdated(SqlException error, PartRequest request) =>
         error.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference
             or SqlStates.UndefinedFunction or SqlStates.UndefinedSchema or SqlStates.WrongObjectState or SqlStates.UndefinedObject
@@ -202,7 +202,7 @@ internal sealed class Preparer(
     private PartBinding BindingOf(PartRequest request)
     {
         var (scope, whole, part, _) = request;
-        TemporarySchema.CheckKept(core.View, whole.Database, whole.Sql.Connection);
+        TemporarySchema.CheckKept(scope, whole.Database, whole.Sql.Connection);
         scope.Whole.Names.OfAttempt ??= core.View.Tables;
         var (called, now) = (whole.Sql.GatewayRegion ?? core.Host.Self.Region, core.Defaults.Clock.Read());
         var node = new NodeFacts(scope.View, now, core.Host.Prng.Fork(0), DrawUuidSecret(), called, scope.Options.Region ?? called)

@@ -61,7 +61,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public SqlTable? FindTable(string name)
     {
         var record = view.FindTable(new(database, name));
-        Named[name] = record?.Info;
+        Use(name, record?.Info);
         if (record is { Info: { Spec.Kind: RecordKind.View, Id: var id } } && !UnfinishedTables.IsName(name))
         {
             return _used.GetValueOrDefault(id) ?? (_used[id] = StoredViews.Describe(record, this) with { Tag = record.Info });
@@ -85,7 +85,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public ImmutableArray<SqlRoutine> FindRoutines(string schema, string name) => StoredRoutines.In(RecordOfRoutines(schema, name)?.Spec);
 
     public SqlRoutine? FindRoutine(ObjectLink link) => Objects.FindRecord(link.Record) is { } record
-        ? StoredRoutines.In((Named[record.Spec.Name] = record).Spec).FirstOrDefault(routine => routine.Id == link.Part)
+        ? StoredRoutines.In(Use(record.Spec.Name, record)!.Spec).FirstOrDefault(routine => routine.Id == link.Part)
         : null;
 
     public (SqlTable Table, int Column)? FindSequence(ObjectLink link)
@@ -102,7 +102,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public TableDescriptor? RecordOfRoutines(string schema, string name)
     {
         var stored = StoredRoutines.NameOf(schema, name);
-        return Named[stored] = view.FindTable(new(database, stored))?.Info;
+        return Use(stored, view.FindTable(new(database, stored))?.Info);
     }
 
     public bool HasSchema(string name) => Schemas.Contains(name) || path.HasTemporary(name);
@@ -119,6 +119,27 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 
     public SystemTable? FindTransitionTable(string name) => Transitions?.Find(name);
+
+    // A kept plan must be made again when an object changes that a temporary one relies on, so that is named too.
+    private TableDescriptor? Use(string name, TableDescriptor? record)
+    {
+        foreach (var use in record is null ? [] : TemporaryUses.Of(record))
+        {
+            var used = Objects.FindRecord(use.Record);
+            if (used is null || !TemporaryUses.Holds(Objects, record!, use))
+            {
+                throw new SqlException(
+                    SqlStates.WrongObjectState,
+                    $"the temporary object {QualifiedNames.LocalOf(name)} depends on "
+                    + (used is null ? "an object that another session has dropped" : $"{used.Spec.Name}, which another session has changed")
+                    + "; drop it and create it again");
+            }
+
+            Named[used.Spec.Name] = used;
+        }
+
+        return Named[name] = record;
+    }
 
     private SqlTable Describe(TableDescriptor table)
     {

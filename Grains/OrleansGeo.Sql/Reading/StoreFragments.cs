@@ -30,10 +30,10 @@ internal sealed class StoreFragments
 
     /// <summary>
     /// Tells if a transaction sends fragments for a table. It reads a global table whose rows expire in pages, because it must remove the
-    /// expired ones.
+    /// expired ones. A temporary table has no replica that could take the work.
     /// </summary>
     public static bool AreSentInTransaction(TableDescriptor table) =>
-        table.Spec is not { Expiry: not null, Locality: TableLocality.Global };
+        table.Spec is not { Expiry: not null, Locality: TableLocality.Global } && !TemporaryTables.HasId(table.Id);
 
     /// <summary>Tells the same for a scan. For a unique value, a transaction asks its own region first, with a page.</summary>
     public static bool AreSentInTransaction(ScanNode scan) => StoreCatalog.InfoOf(scan.Table) is var table

@@ -223,7 +223,7 @@ internal sealed class CodeHost : ICodeHost
     private SystemView FollowStatement()
     {
         FollowMessageLevel();
-        return _site.Stack.View = _site.Block?.Draft?.View ?? _site.Sql.Core.View;
+        return _site.Stack.View = _site.Block?.View ?? _site.Sql.Core.View;
     }
 
     private void Check(ScriptPart part)

@@ -250,7 +250,8 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         if (!ReferenceEquals(before, after))
         {
             RequireUnused(after.Values.Where(table => !ReferenceEquals(before.GetValueOrDefault(table.Id), table))
-                .Select(table => before.GetValueOrDefault(table.Id) ?? Sql.Core.View.TableOf(table.Id)?.Info ?? table));
+                .Select(table => before.GetValueOrDefault(table.Id)
+                    ?? (Block?.Temporary?.View ?? Sql.Core.View).TableOf(table.Id)?.Info ?? table));
         }
     }
 

@@ -237,7 +237,7 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
 
     private ValueTask<(SqlResult? Result, GeoError? Error)> RunInCodeAsync(ScriptPart part)
     {
-        (scope.Schema.Draft, _changesWithin) = (block.Draft, [.. Sql.Truncations.NamesOf(block.Database, part, text.Connection)]);
+        (scope.Schema.Draft, _changesWithin) = (block.Draft, TruncateAudit.NamesOf(block.View, block.Database, part, text.Connection));
         return RunAsync(part);
     }
 

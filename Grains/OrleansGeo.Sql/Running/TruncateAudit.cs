@@ -5,25 +5,25 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Adds TRUNCATE to the audit log of the called node, which alone knows the caller: one entry for each table.</summary>
-internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log)
+internal sealed class TruncateAudit(Func<IRequestLog?> log)
 {
     /// <summary>Logs the statements of a part that are a TRUNCATE, with the error that has ended the part, or null.</summary>
     public void Add(RequestState scope, string database, ScriptPart part, GeoError? error, SqlConnection? connection = null)
     {
-        foreach (var (operation, target) in NamesOf(database, part, connection))
+        foreach (var (operation, target) in NamesOf(scope.SessionView, database, part, connection))
         {
             log()?.Changed(new(operation, target, error?.Code ?? ChangeEntry.Ok, scope.Options.Source));
         }
     }
 
     /// <summary>Returns the entries of the statements of a part.</summary>
-    public ImmutableArray<AuditName> NamesOf(string database, ScriptPart part, SqlConnection? connection)
+    public static ImmutableArray<AuditName> NamesOf(SystemView view, string database, ScriptPart part, SqlConnection? connection)
     {
         ImmutableArray<AuditName> names = [];
         foreach (var statement in part.Queries)
         {
             var query = statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement;
-            foreach (var table in query?.Query is TruncateSyntax truncate ? TablesOf(database, truncate, connection) : [])
+            foreach (var table in query?.Query is TruncateSyntax truncate ? TablesOf(view, database, truncate, connection) : [])
             {
                 names = names.Add(new("truncateTable", $"{database}/{table}"));
             }
@@ -33,9 +33,9 @@ internal sealed class TruncateAudit(GatewayServices core, Func<IRequestLog?> log
     }
 
     // Another node may have planned the statement.
-    private string[] TablesOf(string database, TruncateSyntax truncate, SqlConnection? connection)
+    private static string[] TablesOf(SystemView view, string database, TruncateSyntax truncate, SqlConnection? connection)
     {
-        var (view, seen) = (core.View, new HashSet<string>(StringComparer.Ordinal));
+        var seen = new HashSet<string>(StringComparer.Ordinal);
         var catalog = StoreCatalog.OfNames(view, database, connection);
         List<string> names =
         [

@@ -28,6 +28,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         var now = sql.Core.Defaults.Clock.ReadMicros();
         var connection = sql.Connections.Begin(scope, request, _machine.State, now / 1_000);
+        scope.Whole.Temporary = connection?.Temporary;
         _advisory = request.Batch.Session.Link is { HasAdvisoryLocks: true } or { Ending: not null } ? NewAdvisory() : null;
         try
         {
@@ -48,6 +49,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         }
         finally
         {
+            TemporarySessions.CleanUp(scope, _machine.State.Session);
             connection?.End(now / 1_000);
         }
 
@@ -123,21 +125,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             _advisory ??= NewAdvisory();
         }
 
-        var draft = run.Commit != CommitCause.None && _machine.State.Block.HasDraft ? _machine.State.Block.Transaction : null;
         var outcomes = await (_advisory?.RunAsync(run, Dispatcher) ?? Dispatcher.RunAsync(run));
         if (outcomes.Restart?.Needs.HasFlag(StatementNeeds.TemporarySchema) == true && !_machine.State.IsReadOnly)
         {
-            sql.Temporary.Prepare(_machine.State);
+            sql.Temporary.Prepare(scope, _machine.State);
         }
 
         var isUnfinished = outcomes is { IsPaused: true } or { Restart: not null };
-        if (draft is not null && !isUnfinished
-            && !await sql.Temporary.FollowCommitAsync(_machine.State, request.Database, new(draft.Node), outcomes.Error))
-        {
-            // It refuses the later statements of a session that has ended.
-            _advisory ??= NewAdvisory();
-        }
-
         for (var i = 0; i < (isUnfinished ? outcomes.Results.Length : run.Queries.Length); i++)
         {
             var hasSucceeded = i < outcomes.Results.Length && run.Commit == CommitCause.None;
@@ -208,7 +202,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask AdmitAsync(SessionAction.Define define)
     {
         var (state, part) = (_machine.State, PartOf(define.Sql, define.Part));
-        var isTemporary = TemporaryStatements.MayConcern(sql.Core.View, request.Database, state.Session, define);
+        var isTemporary = TemporaryStatements.NeedsBlock(scope.SessionView, request.Database, state.Session, define);
         var refusal = isTemporary ? CallerStore.RefusalOfWrites(part.Whole) : RefusalOfPermanent();
         var place = DefinitionPlace.Alone;
         if (refusal is null && !state.IsReadOnly)
@@ -219,7 +213,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
                 : isTemporary ? DefinitionPlace.InBlock
                 : request.Batch.Session.Link is { HasAdvisoryLocks: true } ? DefinitionPlace.UnderLocks
                 : DefinitionPlace.WithOthers;
-            sql.Temporary.Admit(state, request.Database, define);
+            sql.Temporary.Admit(scope, state, request.Database, define);
 
             // Only a draft can change temporary tables. Without one, the statement is about a permanent table.
             refusal = isTemporary && place == DefinitionPlace.Alone ? RefusalOfPermanent() : null;

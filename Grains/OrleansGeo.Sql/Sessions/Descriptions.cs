@@ -19,6 +19,7 @@ internal sealed class Descriptions(SqlServices sql)
     /// <summary>Unless a client asks, the parameters of a PREPARE are the types that it declares.</summary>
     public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request, bool isOfClient)
     {
+        scope.Whole.Temporary ??= sql.Temporary.Find(request.Session.Settings);
         try
         {
             var timeout = SessionSettings.StatementTimeoutOf(new SessionState(request.Session).Changed);

@@ -25,7 +25,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, StepDisp
     {
         var statement = action.Statement;
         Check(statement);
-        TemporarySchema.CheckKept(sql.Core.View, request.Database, request.Sql.Connection);
+        TemporarySchema.CheckKept(scope, request.Database, request.Sql.Connection);
         if (statement.IsShared)
         {
             // No change of a table affects a block in the past.
@@ -71,10 +71,11 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, StepDisp
         StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
 
         // Other sessions cannot use a name that the block has given.
-        var catalog = StoreCatalog.OfNames(sql.Core.View, request.Database, request.Sql.Connection);
+        var catalog = StoreCatalog.OfNames(scope.SessionView, request.Database, request.Sql.Connection);
         var tables = statement.Tables.Where(name => TableResolution.TryFind(name, catalog) is not null)
             .SelectMany(name => BlockTables.TablesOf(name, catalog)).ToList();
-        long[] wanted = [.. tables.Select(static table => table.Id).Except(state.Block.TableLocks?.Held ?? [])];
+        long[] wanted = [.. tables.Select(static table => table.Id).Where(static id => !TemporaryTables.HasId(id))
+            .Except(state.Block.TableLocks?.Held ?? [])];
         if (wanted is [])
         {
             return;

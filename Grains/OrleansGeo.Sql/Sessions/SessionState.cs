@@ -270,9 +270,8 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     /// <summary>Gives the session a schema for temporary tables. A rollback takes it away.</summary>
     public void NoteTemporary(TemporarySchema schema) => Session = Session with { Settings = schema.AddTo(Session.Settings) };
 
-    /// <summary>Records that schema after a commit, with the position in the log of the catalog that has its tables.</summary>
-    public void NoteTemporaryCommit(TemporarySchema schema, long catalogIndex) =>
-        Session = schema.CommitTo(Session) with { CatalogIndex = catalogIndex };
+    /// <summary>Records that schema after a commit.</summary>
+    public void NoteTemporaryCommit(TemporarySchema schema) => Session = schema.CommitTo(Session);
 
     /// <summary>Continues the block with a new transaction, after the earlier one has ended.</summary>
     public void ForgetTransaction() => Block = Block with

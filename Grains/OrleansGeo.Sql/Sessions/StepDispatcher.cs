@@ -36,6 +36,8 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
 
     private bool MayPause => request.Batch.MayPause;
 
+    private bool StaysHere => sql.Temporary.KeepsHere(scope);
+
     /// <summary>Returns the timestamp that later statements of a session must see after a request.</summary>
     public static HlcTimestamp SeenBy(GatewayServices core, RequestState part, bool hasWritten) =>
         hasWritten ? HlcTimestamp.Later(part.Seen, core.Host.Clock) : part.Seen;
@@ -88,7 +90,7 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
 
         var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
         var isAlone = (commits || state.SystemTime is not null) && state.Block.Transaction is null && queries is [var only]
-            && !LocksTables(only) && !(commitsWrites && sql.Temporary.MayEmptyTables(state, request.Database));
+            && !LocksTables(only) && (!StaysHere || ReadsPast(only));
         using var prolonging = new Prolonging(scope, request.Batch.MayRunLong, StatementTimeout);
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
@@ -341,7 +343,13 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
         }
 
         part.AddTimestamp(state.Block.IsOptimistic ? HlcTimestamp.Zero : HlcTimestamp.Later(answer.ReadAt, answer.CommittedAt));
+        var hadDraft = state.Block.HasDraft;
         state.NoteStep(handle, answer, writes, handle.Node == _core.Host.Self.Id.Value ? null : _core.Host.Time.GetTimestamp());
+        if (commits)
+        {
+            TemporarySessions.FollowCommit(scope, state, request.Database, answer, hadDraft);
+        }
+
         return answer;
     }
 
@@ -353,11 +361,12 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
     private async ValueTask<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(
         RequestState part, SessionQuery[] queries, SqlStepEnd end)
     {
+        TemporarySessions.CleanUp(scope, state.Session);
         var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
         var step = StepOf(handle, queries, end);
-        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall) { IsOfLocalSession = true };
+        var first = new BlockStep(step, PartsOf(queries), MayLeave: !step.Step.MayOutlastCall && !StaysHere) { IsOfLocalSession = true };
         if (end == SqlStepEnd.None && !first.Request.Step.MayOutlastCall && !Array.Exists(queries, static one => one.Part.Truncates)
-            && !HasClaim(queries) && state.TryBeginOptimistic())
+            && !HasClaim(queries) && !StaysHere && state.TryBeginOptimistic())
         {
             first = first with { MayLeave = false, Optimistic = (state.Session.SeenAt, state.Session.CommittedAt, state.IsReadOnly) };
         }
@@ -396,6 +405,9 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
         handle = handle with { Id = _core.RandomId() };
         return (await StepRun.RunInTurnAsync(sql, part, LocalStepOf(StepOf(handle, queries, end), queries)), handle);
     }
+
+    // Such a query is never forwarded, and cannot use a temporary table.
+    private bool ReadsPast(SessionQuery query) => state.SystemTime is not null || SystemTimeClause.Of(query.Part.Statements[0]) is not null;
 
     private bool LocksTables(SessionQuery query) =>
         state.Block.IsExplicit && query.Part.Truncates && query.Sql.Connection!.Settings is var settings

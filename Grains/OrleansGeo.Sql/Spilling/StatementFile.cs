@@ -2,7 +2,9 @@ using OrleansGeo.Sql.Execution;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The file into which one statement spills, within the quotas of its node. See docs/adr/0072.</summary>
+/// <summary>
+/// The file into which one statement spills, or the temporary tables of one session, within the quotas of its node. See docs/adr/0072.
+/// </summary>
 internal sealed class StatementFile : ISpillFile, ITemporarySpace
 {
     private readonly SpillQuota _quota;
@@ -12,7 +14,13 @@ internal sealed class StatementFile : ISpillFile, ITemporarySpace
 
     public StatementFile(SpillQuota quota, NodeMetrics? metrics) => (_quota, _metrics, _file) = (quota, metrics, new(this, NoRoom));
 
+    public bool IsOfTemporaryTables { get; init; }
+
     private SpillSettings Settings => _quota.Settings;
+
+    private string Owner => IsOfTemporaryTables ? "a connection with temporary tables" : "a statement";
+
+    private string Advice => IsOfTemporaryTables ? "drop some of these tables" : "let it sort, group or join fewer rows";
 
     public FilePage Write(ReadOnlySpan<byte> page)
     {
@@ -42,7 +50,7 @@ internal sealed class StatementFile : ISpillFile, ITemporarySpace
     {
         if (_bytes + bytes > Settings.StatementBytesMax)
         {
-            throw OverQuota("a statement", Settings.StatementBytesMax, "let it sort, group or join fewer rows");
+            throw OverQuota(Owner, Settings.StatementBytesMax, Advice);
         }
 
         if (!HasRoom(bytes))
@@ -52,7 +60,7 @@ internal sealed class StatementFile : ISpillFile, ITemporarySpace
 
         if (!_quota.TryReserve(bytes))
         {
-            throw OverQuota("all statements of this node together", Settings.NodeBytesMax, "wait until some end");
+            throw OverQuota("all statements and temporary tables of this node together", Settings.NodeBytesMax, "wait until some end");
         }
 
         _bytes += bytes;
@@ -61,14 +69,13 @@ internal sealed class StatementFile : ISpillFile, ITemporarySpace
 
     void ITemporarySpace.Release(long bytes) => _quota.Release(bytes);
 
-    private static SqlException NoRoom() => new(
-        SqlStates.DiskFull,
-        "the statement does not fit into memory, and the disk of this node has too little free space for its rows; "
-        + "let it sort, group or join fewer rows, or add space");
-
     private static SqlException OverQuota(string statements, long bytesMax, string advice) => new(
         SqlStates.ConfiguredLimitExceeded,
         $"{statements} can keep at most {bytesMax >> 20} MiB of rows on disk; {advice}, or raise --spill-disk-mb");
+
+    private SqlException NoRoom() => new(
+        SqlStates.DiskFull,
+        $"{Owner} does not fit into memory, and the disk of this node has too little free space for its rows; {Advice}, or add space");
 
     private bool HasRoom(long bytes)
     {

@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// The schema of the temporary tables of a connection. It is a setting that no client can set. So it reaches every node that binds a
-/// statement, and a rollback restores it. Pure. See docs/adr/0066.
+/// statement, and a rollback restores it. Pure. See docs/adr/0094.
 /// </summary>
 /// <param name="Name">See <see cref="TemporaryNames"/>.</param>
 /// <param name="HasTables">True if the committed transactions of the connection have left a table in it.</param>
@@ -36,18 +36,17 @@ internal readonly record struct TemporarySchema(string Name, bool HasTables)
         .Concat([session.Block?.SettingsBefore, session.Settings]).Select(static settings => Of(settings)?.Name).OfType<string>();
 
     /// <summary>
-    /// Call it with a catalog without drafts that is as new as the one in which names are looked up. Without it, the name of a lost table
-    /// would mean a permanent one.
+    /// Call it before names are looked up. Without it, the name of a lost table would mean a permanent one.
     /// </summary>
     /// <exception cref="SqlException">The tables of the connection are missing.</exception>
-    public static void CheckKept(SystemView view, string database, SqlConnection? connection)
+    public static void CheckKept(RequestState scope, string database, SqlConnection? connection)
     {
-        if (Of(connection?.Settings) is { HasTables: true } own && !TemporaryTables.In(view, database, own.Name).Any()
+        if (Of(connection?.Settings) is { HasTables: true } own && !TemporaryTables.In(scope.SessionView, database, own.Name).Any()
             && !PlantedBug.Is(BugIgnoresLoss))
         {
             throw new SqlException(
                 SqlStates.WrongObjectState,
-                "the temporary tables of this connection were dropped, because its node was cut off or its database was dropped; "
+                "the temporary tables of this connection were dropped, because its node has restarted or its database was dropped; "
                 + "send DISCARD TEMP, or connect again");
         }
     }

@@ -2,96 +2,132 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Gives the connections of this node their <see cref="TemporarySchema"/>, and keeps it up to date.</summary>
-internal sealed class TemporarySessions(GatewayServices core, OpenConnections connections)
+/// <summary>Gives the connections of this node their <see cref="TemporarySchema"/> and <see cref="TemporaryStore"/>.</summary>
+internal sealed class TemporarySessions
 {
     private const int RandomBytes = 8;
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
-
     private static readonly GeoError s_unknown = new GeoError(
         GeoErrorKind.RegionUnavailable, "temporary-tables-unknown",
-        "terminating connection because it is not known which temporary tables it has; connect again").WithState(SqlStates.AdminShutdown);
+        "terminating connection because it is not known whether the changes of its temporary tables have committed; connect again")
+        .WithState(SqlStates.AdminShutdown);
 
-    /// <inheritdoc cref="GatewayServices.TemporarySchemasInUse"/>
-    public IReadOnlySet<string> ListInUse() =>
-        connections.List().SelectMany(static one => TemporarySchema.UsableBy(one.State.Session)).ToHashSet(StringComparer.Ordinal);
+    private readonly GatewayServices _core;
+    private readonly OpenConnections _connections;
+    private readonly Dictionary<string, TemporaryStore> _byFirstSchema = new(StringComparer.Ordinal);
+
+    public TemporarySessions(GatewayServices core, OpenConnections connections)
+    {
+        (_core, _connections) = (core, connections);
+        connections.OnClosed = Close;
+        core.Temporary.AnswerAsync = use =>
+            Find(use.Schema)?.AnswerPeerAsync(use.Table, use.Operation) ?? Task.FromResult<RangeOutcome>(new RangeOutcome.NoReplica());
+    }
+
+    /// <summary>Discards what a session can no longer use, unless it has an open transaction.</summary>
+    public static void CleanUp(RequestState scope, SqlSession session)
+    {
+        if (scope.Whole.Temporary is TemporaryStore store && session.Block?.Transaction is null)
+        {
+            store.KeepOnly([.. TemporarySchema.UsableBy(session)]);
+        }
+    }
+
+    /// <summary>
+    /// Follows the answer to a commit. If its outcome is unknown, that of the temporary changes is unknown too. The connection then ends,
+    /// because it could show neither the old rows nor the new ones.
+    /// </summary>
+    public static void FollowCommit(RequestState scope, SessionState state, string database, SqlStepAnswer answer, bool hadDraft)
+    {
+        if (scope.Whole.Temporary is not TemporaryStore store || TemporarySchema.Of(state.Session.Settings) is not { } own)
+        {
+            return;
+        }
+
+        if (answer is { Error: null, IsOpen: false })
+        {
+            store.Commit(answer.TemporaryRecords.Select(static one => SystemRecords.DecodeTable(one.AsSpan(), HlcTimestamp.Zero).Info));
+            if (!answer.TemporaryRecords.IsEmpty)
+            {
+                state.NoteTemporaryCommit(own with { HasTables = TemporaryTables.In(store.View, database, own.Name).Any() });
+            }
+        }
+        else if (answer.Error is { Kind: GeoErrorKind.OutcomeUnknown } && (hadDraft || store.HasUncommitted))
+        {
+            state.Session.Link?.End(s_unknown);
+        }
+    }
+
+    /// <summary>True if the transactions of a session must be blocks on this node. A node of the previous release has no store.</summary>
+    public bool KeepsHere(RequestState scope) =>
+        scope.Whole.Temporary is TemporaryStore store && (store.HasRecords || _core.View.Version < ClusterVersion.Fourth);
+
+    /// <summary>Returns the temporary objects of the session with some settings; null if it has no store.</summary>
+    public ITemporaryTables? Find(ImmutableSortedDictionary<string, string> settings) =>
+        TemporarySchema.Of(settings) is not { Name: var schema } || !TemporaryNames.IsInSession(schema) ? null
+        : TemporaryNames.NodeOf(schema) == _core.Host.Self.Id.Value ? Find(schema)
+        : new RemoteTemporaryTables(_core, schema);
 
     /// <summary>Call it before a change of the schema that the caller may make.</summary>
     /// <exception cref="SqlException">It creates a temporary table, which the connection cannot have.</exception>
-    public void Admit(SessionState state, string database, SessionAction.Define define)
+    public void Admit(RequestState scope, SessionState state, string database, SessionAction.Define define)
     {
-        var (statement, path) = (define.Statement, SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(core.View, database)));
+        var (statement, path) = (define.Statement, SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(_core.View, database)));
         var creates = TemporaryStatements.Creates(statement, path);
-        if (creates && !IsListed(state))
+        if (creates && ConnectionOf(state) is null)
         {
             throw TemporaryStatements.NeedsConnection(statement.Offset);
         }
 
         if (creates || (statement is DoStatement && path.Listed is [TemporaryNames.Alias, ..]))
         {
-            Prepare(state);
+            Prepare(scope, state);
         }
     }
 
-    /// <summary>Gives a session its temporary schema, if it can have one and has none yet.</summary>
-    public void Prepare(SessionState state)
+    /// <summary>Gives a session its store and its temporary schema, if it can have them.</summary>
+    /// <exception cref="SqlException">Its transaction has moved to a node that may not be able to reach the store.</exception>
+    public void Prepare(RequestState scope, SessionState state)
     {
-        if (TemporarySchema.Of(state.Changed) is null && IsListed(state))
+        if (ConnectionOf(state) is not { } connection)
         {
-            var name = TemporaryNames.FirstSchema(core.Host.Self.Id.Value, core.RandomId().AsSpan(..RandomBytes));
-            state.NoteTemporary(new(name, HasTables: false));
+            return;
+        }
+
+        // A connection that has outlasted a restart of its node has a schema without a store.
+        var (self, known) = (_core.Host.Self.Id.Value, TemporarySchema.Of(state.Changed));
+        if (connection.Temporary is null)
+        {
+            var first = TemporaryNames.FirstOf(known?.Name ?? TemporaryNames.FirstSchema(self, _core.RandomId().AsSpan(..RandomBytes)));
+            var memory = _core.Memory.OpenKept(connection.Source?.Caller);
+            scope.Whole.Temporary = connection.Temporary = _byFirstSchema[first] = new(_core, connection.Database, first, memory);
+        }
+
+        if (_core.View.Version < ClusterVersion.Fourth && state.Block.Transaction is { } transaction && transaction.Node != self)
+        {
+            throw new SqlException(
+                SqlStates.SerializationFailure,
+                "until all nodes are upgraded, a transaction that has moved to another region cannot create a temporary table; "
+                + "retry it on this connection");
+        }
+
+        if (known is null)
+        {
+            state.NoteTemporary(new(connection.Temporary.Schema, HasTables: false));
         }
     }
 
-    /// <summary>True if a commit may have to delete rows of a session. Only a block does that.</summary>
-    public bool MayEmptyTables(SessionState state, string database) => TemporarySchema.Of(state.Session.Settings) is { HasTables: true } own
-        && TemporaryTables.In(core.View, database, own.Name).Any(static table => table.Spec.IsEmptiedAtCommit);
+    private TemporaryStore? Find(string schema) => _byFirstSchema.GetValueOrDefault(TemporaryNames.FirstOf(schema));
 
-    /// <summary>
-    /// Learns which tables a session has after the commit of a draft. If that is not possible, it ends the connection and returns false:
-    /// a later statement might use a permanent table instead of a temporary one.
-    /// </summary>
-    /// <param name="state">The session.</param>
-    /// <param name="database">Its database.</param>
-    /// <param name="node">The node of the transaction.</param>
-    /// <param name="error">The error of the statements or of their commit, or null.</param>
-    public async Task<bool> FollowCommitAsync(SessionState state, string database, NodeId node, GeoError? error)
+    private OpenConnection? ConnectionOf(SessionState state) =>
+        state.Session.Link is { } link && _connections.Find(link.Pid) is { } found && found.Link == link ? found : null;
+
+    private void Close(OpenConnection connection)
     {
-        if (TemporarySchema.Of(state.Session.Settings) is not { } own || error is { Kind: not GeoErrorKind.OutcomeUnknown })
+        if (connection.Temporary is { } store)
         {
-            return true;
+            store.KeepOnly([]);
+            _byFirstSchema.Remove(store.Schema);
         }
-
-        if ((error ?? await CatchUpAsync(database, own.Name, node)) is not null)
-        {
-            state.Session.Link?.End(s_unknown);
-            return false;
-        }
-
-        var hasTables = TemporaryTables.In(core.View, database, own.Name).Any();
-        state.NoteTemporaryCommit(own with { HasTables = hasTables }, core.View.Applied.Value);
-        return true;
-    }
-
-    private bool IsListed(SessionState state) => state.Session.Link is { } link && connections.Find(link.Pid)?.Link == link;
-
-    // The rows may have committed although their draft is not published yet.
-    private async Task<GeoError?> CatchUpAsync(string database, string schema, NodeId node)
-    {
-        var scope = core.Host.NewRequest(s_timeout);
-        if (node != core.Host.Self.Id && await core.RefreshSystemAsync(scope) is { } error)
-        {
-            return error;
-        }
-
-        var isUnpublished = core.View.AnnouncedDraftIn(database) is { } draft && HeldTables.Of(core.View, draft.Id)
-            .Any(table => table.Info.Hold!.Next is { } next && QualifiedNames.SchemaOf(next.Spec.Name) == schema);
-        if (!isUnpublished)
-        {
-            return null;
-        }
-
-        return await TableWait.AwaitPublicationAsync(core, scope, database);
     }
 }

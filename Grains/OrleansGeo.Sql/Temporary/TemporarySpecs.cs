@@ -32,7 +32,7 @@ internal static class TemporarySpecs
         };
     }
 
-    /// <summary>Returns a temporary table or sequence with the region of its connection, if the database has that.</summary>
+    /// <summary>Gives a temporary table the region of its connection, if the database has that, so that plans count it as near.</summary>
     public static TableSpec NearConnection(TableSpec table, DefinitionCatalog catalog, EvaluationContext context) =>
         TemporaryNames.IsTable(table.Name) && catalog.Database.Regions.Contains(context.GatewayRegion)
             ? table with { Locality = new TableLocality.Regional(context.GatewayRegion) }
@@ -54,17 +54,14 @@ internal static class TemporarySpecs
         }
     }
 
-    /// <summary>Throws if a connection or its database can have no further temporary table or sequence.</summary>
+    /// <summary>Throws if a connection can have no further temporary table or sequence.</summary>
     public static void CheckRoom(SystemView view, string database, string schema, int offset)
     {
-        var (limit, owner) = TemporaryTables.In(view, database, schema).Count() >= TemporaryTables.OfConnectionMax
-            ? (TemporaryTables.OfConnectionMax, "a connection")
-            : TemporaryTables.In(view).Count(table => table.Info.Database == database) >= TemporaryTables.OfDatabaseMax
-                ? (TemporaryTables.OfDatabaseMax, "all connections of a database")
-                : (0, null);
-        if (owner is not null)
+        const int Limit = TemporaryTables.OfConnectionMax;
+        if (TemporaryTables.In(view, database, schema).Count() >= Limit)
         {
-            throw new SqlException(SqlStates.LimitExceeded, $"{owner} can have {limit} temporary tables and sequences; drop some", offset);
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"a connection can have {Limit} temporary tables and sequences; drop some", offset);
         }
     }
 }

@@ -1,13 +1,12 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
-using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Tells which changes of the schema concern temporary tables. These are always steps of a block, and need only the right to write. The
-/// node of the connection guesses that from the names, and the node of the block checks the plan. Pure.
+/// The rules for DDL that may concern temporary objects. It is always a step of a block, because only a draft can change them. It needs
+/// only the right to write, if its plan changes nothing else. Pure.
 /// </summary>
 internal static class TemporaryStatements
 {
@@ -18,42 +17,43 @@ internal static class TemporaryStatements
     public static bool Creates(DefinitionStatement statement, SearchPath path) => NewNameOf(statement) is { } name
         && (name.Schema?.Text ?? path.Listed.FirstOrDefault()) is { } schema && path.MeansTemporary(schema);
 
-    /// <summary>False if a statement certainly concerns no temporary table.</summary>
-    public static bool MayConcern(SystemView view, string database, SqlSession session, SessionAction.Define define)
+    /// <summary>True if a statement must be a step of a block, where its plan decides which right it needs.</summary>
+    public static bool NeedsBlock(SystemView view, string database, SqlSession session, SessionAction.Define define)
     {
-        var (statement, spec) = (define.Statement, view.Databases.GetValueOrDefault(database)?.Spec);
-        var path = SessionSettings.PathOf(define.Sql.Connection, DatabaseSchemas.In(view, database));
-
-        // CASCADE may drop a temporary view or function, which the connection must learn.
-        if (MayCascade(statement) && !DefinitionRunner.MovesTable(statement) && path.Temporary is { } own
-            && TemporaryTables.In(view, database, own).Any(static one => one.Spec.Kind != RecordKind.Table))
-        {
-            return true;
-        }
-
-        if (spec is null || TargetsOf(statement) is not [_, ..] targets)
-        {
-            // Only the plan shows whether a view reads a temporary table.
-            return Creates(statement, path) || (statement is CreateViewStatement && path.Temporary is not null);
-        }
+        var (statement, connection) = (define.Statement, define.Sql.Connection);
 
         // A script drops its temporary table before it creates it, also if its caller may drop no other.
-        var catalog = new DefinitionCatalog(spec, view) { Connection = define.Sql.Connection };
-        if (DropsIfExists(statement) && !define.Sql.Rights.Include(database, new(RightLevel.Admin, database))
-            && targets.All(name => catalog.Resolve(name) is null))
+        if (Creates(statement, SessionSettings.PathOf(connection, DatabaseSchemas.In(view, database)))
+            || (DropsIfExists(statement) && !define.Sql.Rights.Include(database, new(RightLevel.Admin, database))))
         {
             return true;
         }
 
-        // Only the node of the block knows the tables of its draft.
-        return path.Temporary is not null && (session.MayHaveDraft || targets.Any(name =>
-            (catalog.FindSerial(name)?.Table.Name ?? catalog.Resolve(name)) is { } stored && TemporaryNames.IsTable(stored)));
+        if (TemporarySchema.Of(connection?.Settings) is not { } own || statement is DatabaseStatement)
+        {
+            return false;
+        }
+
+        // For a permanent table, these statements must run outside of a transaction.
+        if (!session.MayHaveDraft && (statement.IsConcurrent || DefinitionRunner.MovesTable(statement)))
+        {
+            return view.Databases.GetValueOrDefault(database) is { } record && TargetsOf(statement).Any(name =>
+                new DefinitionCatalog(record.Spec, view) { Connection = connection }.Resolve(name) is { } stored
+                && TemporaryNames.IsTable(stored));
+        }
+
+        return own.HasTables || session.MayHaveDraft;
     }
 
     /// <summary>True if a plan changes only the temporary tables of a connection.</summary>
     public static bool ChangesOnlyOwn(DefinitionPlan plan, SqlConnection? connection) => plan.Steps.TrueForAll(step =>
-        ((step.Request as CreateTable)?.Spec.Name ?? step.Table?.Table) is { } name
-        && QualifiedNames.SchemaOf(name) == TemporarySchema.Of(connection?.Settings)?.Name);
+        SchemaOf(step) is { } schema && schema == TemporarySchema.Of(connection?.Settings)?.Name);
+
+    /// <summary>True if a step changes an object that is not in the catalog.</summary>
+    public static bool IsInSession(DefinitionStep step) => SchemaOf(step) is { } schema && TemporaryNames.IsInSession(schema);
+
+    private static string? SchemaOf(DefinitionStep step) =>
+        ((step.Request as CreateTable)?.Spec.Name ?? step.Table?.Table) is { } name ? QualifiedNames.SchemaOf(name) : null;
 
     private static TableSyntax? NewNameOf(DefinitionStatement statement) => statement switch
     {
@@ -68,24 +68,12 @@ internal static class TemporaryStatements
     private static ImmutableArray<TableSyntax> TargetsOf(DefinitionStatement statement) => statement switch
     {
         AlterTableStatement alter => [alter.Table],
-        AlterViewStatement view => [view.Alter.Table],
-        DropViewStatement drop => drop.Names,
-        DropTableStatement drop => drop.Tables,
         CreateIndexStatement create => [create.Table],
-        TriggerStatement trigger => [trigger.Table],
-        RenameIndexStatement rename => [TargetOf(rename.Index)],
         DropIndexStatement drop => [.. drop.Indexes.Select(TargetOf)],
-        AlterSequenceStatement alter => [alter.Name],
-        DropRoutineStatement drop => [.. drop.Routines.Select(static one => StoredRoutines.RecordNameOf(one.Name))],
-        DropSequenceStatement drop => drop.Names,
-        CommentStatement { Subject: not CommentSubject.Schema } comment => [comment.Name],
         _ => [],
     };
 
     private static TableSyntax TargetOf(IndexName index) => new(index.Schema, index.Table ?? index.Name, index.Name.Offset);
-
-    private static bool MayCascade(DefinitionStatement statement) => statement is AlterTableStatement
-        or DropTableStatement or DropViewStatement or DropRoutineStatement or DropTypeStatement or DropSchemaStatement;
 
     private static bool DropsIfExists(DefinitionStatement statement) => statement
         is DropTableStatement { IfExists: true } or DropIndexStatement { IfExists: true } or DropSequenceStatement { IfExists: true }

@@ -1,5 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
 
@@ -7,7 +6,7 @@ namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
 /// Connections load their number into a temporary table that has the name of a permanent one, and copy it into a ledger. Each reads only
-/// its own rows, none writes the permanent table, and no temporary table stays.
+/// its own rows, and none writes the permanent table.
 /// </summary>
 internal sealed class TemporaryLoads : SwarmFeature
 {
@@ -28,12 +27,6 @@ internal sealed class TemporaryLoads : SwarmFeature
     }
 
     public override Task RunAsync() => Task.WhenAll(RepeatAsync(3_000, LoadAsync), RepeatAsync(3_000, LoadAsync));
-
-    // Those of a node that never returns stay for longer than a run.
-    public override string? FirstUnsettled() => TemporaryTables.In(Cluster.View).Select(static table => table.Info.Spec.Name)
-        .FirstOrDefault(name => Running.Any(node => node.Id.Value == TemporaryNames.NodeOf(QualifiedNames.SchemaOf(name)))) is { } left
-            ? $"the temporary table {left} stays"
-            : null;
 
     public override async Task CheckAsync()
     {

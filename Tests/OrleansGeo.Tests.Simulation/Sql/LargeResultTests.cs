@@ -53,6 +53,23 @@ public sealed class LargeResultTests
     }
 
     [Fact]
+    public void A_large_result_of_a_temporary_table_does_not_show_later_writes()
+    {
+        var connection = new SimSqlConnection(_story.Host.StoreOf(new(1))!, SqlHost.Database)
+        {
+            Options = SqlHost.Patient with { Link = new(0, static () => { }, static () => { }) },
+        };
+        Assert.Equal("", _story.Send(connection, "CREATE TEMP TABLE items AS SELECT id FROM items"));
+        Assert.Equal(Rows, Count(1, Begin(connection, Large)));
+
+        Assert.Equal("", _story.Send(connection, "BEGIN; DROP TABLE items; CREATE TEMP TABLE items AS SELECT id FROM public.items"));
+        Assert.Equal("", _story.Send(connection, $"SET {LargeWriteRules.AlwaysSetting} = on; INSERT INTO items VALUES (0), (0), (0)"));
+        var first = Begin(connection, Large);
+        Assert.Equal("", _story.Send(connection, "INSERT INTO items SELECT generate_series(1, 9)"));
+        Assert.Equal(Rows + 3, Count(1, first));
+    }
+
+    [Fact]
     public void A_FETCH_that_is_cancelled_at_its_last_rows_ends_its_cursor()
     {
         using var cancellation = new CancellationTokenSource();

@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
-using OrleansGeo.Schema.Operations;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
@@ -26,7 +25,8 @@ public sealed class TemporaryTableTests
 
     private ScenarioHost Host => Story.Host;
 
-    private SystemView View => Host.NodeOf(new(1)).System;
+    private IEnumerable<TableRecord> InCatalog =>
+        Host.NodeOf(new(1)).System.Tables.Values.Where(static table => TemporaryNames.IsTable(table.Info.Spec.Name));
 
     [Fact]
     [Long]
@@ -43,38 +43,107 @@ public sealed class TemporaryTableTests
     [Fact]
     public void Connections_have_their_own_tables_until_they_end()
     {
-        var ranges = View.RangesByStart.Count;
         var first = Story.Connect(1, "first", $"BEGIN; {Create}");
         var (second, other) = (Story.Connect(1, "second", "CREATE TEMP TABLE items AS VALUES (8), (9)"), Story.Connect(1, "other"));
         Assert.Equal("", Story.Send(first, "COMMIT"));
         Assert.Equal(["1", "2", "4", "1"], new[] { first, second, other, first }.Select(one => Story.Send(one, Count)));
-        var name = TemporaryTables.In(View).First().Info.Spec.Name;
+        var name = $"{TemporarySchema.Of(first.Sql.Session.Settings)!.Value.Name}.items";
         Assert.Equal("42P01", Story.Send(other, $"TABLE {name}"));
         Assert.Equal("3F000", Story.Send(other, $"DROP TABLE {name}"));
         Assert.Equal("1", Story.Send(first, "SELECT count(*) FROM pg_class WHERE relname = 'items' AND relpersistence = 't'"));
 
         Story.Locks.Finish(Story.Locks.Start(first.Sql.CloseAsync));
         Host.RunFor(3_000);
-        Assert.Equal((1, "2"), (TemporaryTables.In(View).Count(), Story.Send(second, Count)));
+        Assert.Equal("2", Story.Send(second, Count));
         Assert.Equal("4", Story.Send(second, $"DISCARD ALL; {Count}"));
-        Host.RunUntil(() => View.RangesByStart.Count == ranges && View.Dropped.IsEmpty, 20_000, "ranges of temporary tables stay");
+        Assert.Empty(InCatalog);
     }
 
-    [Long]
     [Fact]
-    public void A_connection_continues_after_another_has_dropped_its_only_view()
+    public void Temporary_tables_cost_no_round_trip_and_no_log_entry_and_work_on_a_node_that_is_cut_off()
     {
-        var (owner, other) = (Story.Connect(1, "owner"), Story.Connect(Europe, "other"));
-        for (var round = 0; round < 2; round++)
-        {
-            Assert.Equal("", Story.Send(owner, "CREATE TABLE source (id int); CREATE TEMP VIEW items AS TABLE source"));
-            Assert.Equal("", Story.Send(other, "DROP TABLE source CASCADE"));
-            Assert.Equal("4", Story.Send(owner, Count));
-        }
+        (string Text, string Rows)[] steps =
+        [
+            ("CREATE TEMP TABLE own (id serial PRIMARY KEY, v text UNIQUE)", ""),
+            ("CREATE TEMP TABLE child (id int REFERENCES own ON DELETE CASCADE) ON COMMIT PRESERVE ROWS", ""),
+            ("INSERT INTO own (v) SELECT i::text FROM generate_series(1, 5) i", ""),
+            ("BEGIN; INSERT INTO child SELECT id FROM own; UPDATE own SET v = 'x' WHERE id = 2; DELETE FROM own WHERE id = 1; COMMIT", ""),
+            ("CREATE INDEX ON child (id)", ""),
+            ("ALTER TABLE own ALTER v TYPE varchar(9) USING v || '!'", ""),
+            ("CREATE TEMP VIEW last AS SELECT v FROM own JOIN child USING (id) ORDER BY v DESC LIMIT 2", ""),
+            ("TABLE last", "x!; 5!"),
+            ("TRUNCATE child", ""),
+            ("DROP TABLE own CASCADE", ""),
+            ("DISCARD ALL", ""),
+        ];
+        var connection = Story.Connect(Europe, "near");
+        var calls = 0;
+        Host.RunFor(10_000);
+        Host.Cluster.Net.Loses = (envelope, message) => envelope.From.Value == Europe && message is RangeRequest && ++calls < 0;
+        var applied = Host.NodeOf(new(1)).System.Applied;
+        Assert.All(steps, step => Assert.Equal(
+            (step.Rows, "0"), (Story.Send(connection, step.Text), Story.Send(connection, "SHOW geo.round_trips"))));
+        Assert.Equal((0, applied), (calls, Host.NodeOf(new(1)).System.Applied));
 
-        Assert.Single(TemporaryTables.In(View));
-        Story.Locks.Finish(Story.Locks.Start(owner.Sql.CloseAsync));
-        Host.RunUntil(() => !TemporaryTables.In(View).Any(), 20_000, "a record of the connection stays");
+        Host.Cluster.Network.Partition(WanSide.Nodes(new NodeId(Europe)), CutDirection.Both);
+        Host.RunFor(10_000);
+        Assert.All(steps, step => Assert.Equal(step.Rows, Story.Send(connection, step.Text)));
+    }
+
+    [Fact]
+    public void Temporary_rows_commit_only_with_the_permanent_ones()
+    {
+        var connection = Story.Connect(Europe, "both", "CREATE TABLE ids (id uuid PRIMARY KEY); CREATE TEMP TABLE own AS SELECT 1 AS a");
+        const string Changes = "BEGIN; UPDATE own SET a = 2; INSERT INTO own VALUES (3); CREATE TEMP TABLE more (); "
+            + "SELECT n FROM items WHERE id = 1; UPDATE items SET n = n + 1 WHERE id = 2";
+        const string Shown = "SELECT a, to_regclass('more') IS NULL FROM own ORDER BY a";
+        Assert.Equal("0", Story.Send(connection, Changes));
+        Assert.Equal("", Story.Ask("UPDATE items SET n = (SELECT n + 5 FROM items WHERE id = 2) WHERE id = 1"));
+        Assert.Equal(("40001", "1 t"), (Story.Send(connection, "COMMIT"), Story.Send(connection, Shown)));
+
+        Assert.Equal(("5", "2 f; 3 f"), (Story.Send(connection, $"{Changes}; COMMIT"), Story.Send(connection, Shown)));
+        Assert.Equal("5; 1; 0; 0", Story.Locks.Values());
+    }
+
+    [Fact]
+    public void A_connection_ends_if_it_is_unknown_whether_its_temporary_rows_have_committed()
+    {
+        var connection = Story.Connect(Europe, "doubt", "CREATE TEMP TABLE own (a int)");
+        Assert.Equal("", Story.Send(connection, "BEGIN; INSERT INTO own VALUES (1); UPDATE items SET n = 1 WHERE id = 1"));
+        Host.Cluster.Net.Loses = static (envelope, message) => envelope.To.Value == Europe && message is RangeReply;
+
+        Assert.Equal("40003", Story.Send(connection, "COMMIT"));
+        Assert.Equal("temporary-tables-unknown", connection.Port.Ending?.Code);
+    }
+
+    [Theory]
+    [InlineData("DROP TABLE source CASCADE; CREATE TABLE source (a int, b int)", "55000", "ok")]
+    [InlineData("ALTER TABLE source RENAME a TO c; ALTER TABLE source RENAME b TO a", "55000", "ok")]
+    [InlineData("ALTER TABLE source ADD c int; CREATE INDEX ON source (a)", "1", "ok")]
+    [InlineData("DROP SEQUENCE numbers", "1", "55000")]
+    [InlineData("ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'", "1", "55000")]
+    public void A_temporary_object_fails_after_another_session_has_changed_what_it_uses(string change, string viewed, string inserted)
+    {
+        const string Insert = "INSERT INTO own (m) VALUES ('ok') RETURNING m";
+        var owner = Story.Connect(1, "owner", """
+            CREATE TABLE source AS SELECT 1 AS a, 2 AS b; CREATE SEQUENCE numbers; CREATE TYPE mood AS ENUM ('ok');
+            CREATE TEMP VIEW items AS SELECT a FROM source; CREATE TEMP TABLE own (id int DEFAULT nextval('numbers'), m mood)
+            """);
+        Assert.Equal(("1", "ok"), (Story.Send(owner, "TABLE items"), Story.Send(owner, Insert)));
+        Story.Connect(Europe, "other", change);
+
+        Assert.Equal((viewed, inserted), (Story.Send(owner, "TABLE items"), Story.Send(owner, Insert)));
+        Assert.Equal("4", Story.Send(owner, $"DROP VIEW items; DROP TABLE own; {Count}"));
+    }
+
+    [Fact]
+    public void A_temporary_view_follows_the_changes_of_its_own_session()
+    {
+        var owner = Story.Connect(1, "owner", "CREATE TEMP VIEW ids AS SELECT max(id) FROM items");
+        Assert.Equal("", Story.Send(owner, "ALTER TABLE items RENAME id TO code"));
+        Assert.Equal("4", Story.Send(owner, "BEGIN; ALTER TABLE items RENAME TO things; TABLE ids; ROLLBACK"));
+        Assert.Equal(("4", "2BP01"), (Story.Send(owner, "TABLE ids"), Story.Send(owner, "DROP TABLE items")));
+        Assert.Equal("42P01", Story.Send(owner, "DROP TABLE items CASCADE; TABLE ids"));
     }
 
     [Long]
@@ -116,20 +185,6 @@ public sealed class TemporaryTableTests
         Assert.Equal("42501", Story.Send(connection, Create, new(RightLevel.Read, Everywhere: null)).State);
     }
 
-    [Long]
-    [Fact]
-    public void The_rows_are_near_the_connection_and_a_discard_asks_no_other_node()
-    {
-        var connection = Story.Connect(Europe, "near", $"{Create}; CREATE TEMP SEQUENCE s");
-        Assert.All(TemporaryTables.In(View), table => Assert.Equal(ScenarioHost.RegionOf(new(Europe)), table.Info.HomeRegion));
-        Assert.Equal(("1", "0"), (Story.Send(connection, Count), Story.Send(connection, "SHOW geo.round_trips")));
-        Assert.Equal(("", "0"), (Story.Send(connection, "INSERT INTO items VALUES (8)"), Story.Send(connection, "SHOW geo.round_trips")));
-
-        Host.Cluster.Network.Partition(WanSide.Nodes(new NodeId(Europe)), CutDirection.Both);
-        Assert.Equal("", Story.Send(connection, "DISCARD ALL"));
-    }
-
-    [Long]
     [Fact]
     public void A_block_in_another_region_creates_and_finds_the_tables_of_its_connection()
     {
@@ -138,6 +193,44 @@ public sealed class TemporaryTableTests
         Assert.Equal("1", Story.Send(connection, $"{Create}; CREATE TEMP TABLE batch (a int) ON COMMIT DELETE ROWS; COMMIT; {Count}"));
         Assert.Equal("", Story.Send(connection, "BEGIN; UPDATE public.items SET n = 2"));
         Assert.Equal("7; 0", Story.Send(connection, "INSERT INTO batch TABLE items; TABLE batch; COMMIT; SELECT count(*) FROM batch"));
+        Assert.Empty(InCatalog);
+    }
+
+    [Long]
+    [Fact]
+    public void A_block_in_another_region_stores_a_large_write_on_the_node_of_its_connection()
+    {
+        var connection = Story.Connect(Europe, "far", "BEGIN; UPDATE items SET n = 1; CREATE TEMP TABLE c (id serial, n int UNIQUE)");
+        Assert.Equal("COPY 2", Host.Ask(Europe, _ => connection.Sql.CopyAsync("COPY c (n) FROM STDIN", ["5\n", "6\n"])).ToString());
+        Assert.Equal("", Story.Send(connection, "CREATE INDEX ON c (id); ALTER TABLE c ALTER n TYPE text; DELETE FROM c WHERE id = 1"));
+        Assert.Equal("", Story.Send(connection, "COMMIT"));
+        Assert.Equal("2 6; 3", Story.Send(connection, "TABLE c; INSERT INTO c (n) VALUES ('7') RETURNING id"));
+        Assert.Equal("0", Story.Send(connection, "SHOW geo.round_trips"));
+    }
+
+    [Long]
+    [Fact]
+    public void Reports_and_all_isolation_levels_work_with_temporary_tables()
+    {
+        var connection = Story.Connect(
+            Europe, "any", "SET geo.isolation_levels = postgresql; CREATE TEMP TABLE own (id serial PRIMARY KEY, n int UNIQUE)");
+        string[] statements =
+        [
+            "INSERT INTO own (n) SELECT id FROM items", "EXPLAIN SELECT * FROM own JOIN items USING (id)", "SHOW CREATE TABLE own",
+            "EXPLAIN ANALYZE UPDATE own SET n = -n", "EXPLAIN DELETE FROM own WHERE n = 1", "ANALYZE own", "SELECT xmin FROM own",
+            "SELECT pg_total_relation_size('own'), setval('own_id_seq', 50)", "SELECT last_value FROM own_id_seq",
+            "SELECT reltuples FROM pg_class WHERE relname = 'own'", "BEGIN; LOCK TABLE own; SELECT * FROM own FOR UPDATE; COMMIT",
+            "SELECT * FROM items AS OF SYSTEM TIME '-1ms'", "TRUNCATE own RESTART IDENTITY",
+        ];
+        Assert.All(statements, text => Assert.Null(Story.Locks.Finish(Story.Locks.Start(connection.Sql, text)).Error));
+        Assert.StartsWith($"truncateTable {SqlHost.Database}/pg_temp_", Story.Audited[^1]);
+        foreach (var (i, level) in ((string[])["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]).Index())
+        {
+            var changes = "UPDATE own SET n = n + 10; INSERT INTO own (n) VALUES (1); UPDATE items SET n = n + 1";
+            Assert.Equal($"{i + 1}", Story.Send(connection, $"BEGIN ISOLATION LEVEL {level}; {changes}; COMMIT; SELECT max(id) FROM own"));
+        }
+
+        Assert.Equal("21; 11; 1", Story.Send(connection, "SELECT n FROM own ORDER BY id"));
     }
 
     // Snapshots ask only the leaseholders of permanent tables.
@@ -157,37 +250,42 @@ public sealed class TemporaryTableTests
     }
 
     [Long]
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_tables_of_a_crashed_node_are_dropped(bool restarts)
+    [Fact]
+    public void The_tables_of_the_previous_release_work_until_the_upgrade_ends_and_are_then_dropped()
     {
-        Story.Connect(Europe, "lost", $"{Create}; COMMIT; BEGIN; CREATE TEMP TABLE open AS TABLE items; ALTER TABLE items ADD n int");
-        Host.Crash([new(Europe)]);
-        Host.Restart(restarts ? [new(Europe)] : []);
+        OlderBuild.Keep(Host);
+        var (older, far) = (Story.Connect(Europe, "older"), Story.Connect(Europe, "far", "BEGIN; UPDATE items SET n = 1"));
+        Assert.Equal(("40001", ""), (Story.Send(far, Create), Story.Send(far, "ROLLBACK")));
+        Assert.Equal("1", Story.Send(far, $"BEGIN; UPDATE items SET n = 1; {Create}; COMMIT; {Count}"));
 
-        var waitMs = 30_000 + (restarts ? 0 : (long)TemporaryTableCleanup.SilenceMax.TotalMilliseconds);
-        Host.RunUntil(() => !TemporaryTables.In(View).Any() && View.Dropped.IsEmpty, waitMs, "temporary tables stay");
+        var settings = new TemporarySchema("pg_temp_7_00ff_0", HasTables: false).AddTo(older.Sql.Session.Settings);
+        var create = new SqlBatch(older.Sql.Session with { Settings = settings }, [SimSqlConnection.Command(Create)]);
+        Assert.Null(Story.Locks.Finish(Story.Locks.Start(() => older.Sql.SendAsync(create))).Error);
+        Host.RunFor(10_000);
+        Assert.Equal((1, "1"), (InCatalog.Count(), Story.Send(older, Count)));
+
+        Host.Cluster.Net.Loses = null;
+        Host.RunUntil(() => !InCatalog.Any(), 60_000, "the tables of the previous release stay");
+        Assert.Equal("1", Story.Send(far, Count));
     }
 
     [Long]
-    [Theory]
-    [InlineData(30_000, "1")]
-    [InlineData(320_000, "55000")]
-    [ShowsPlantedBug(TemporarySchema.BugIgnoresLoss, "Actual: 1; 1; 1; 1", 320_000, "55000")]
-    public void A_connection_that_was_cut_off_never_uses_the_permanent_table_instead(int cutMs, string counted)
+    [Fact]
+    [ShowsPlantedBug(TemporarySchema.BugIgnoresLoss, "Actual: 1; 1; 1; 1")]
+    public void A_connection_that_has_lost_its_tables_never_uses_the_permanent_table_instead()
     {
-        var connection = Story.Connect(Europe, "cut", Create);
-        Host.Cluster.Network.Partition(WanSide.Nodes(new NodeId(Europe)), CutDirection.Both);
-        Host.RunFor(cutMs);
-        Host.Cluster.Network.HealAll();
+        var session = Story.Connect(Europe, "lost", Create).Sql.Session;
+        Host.Crash([new(Europe)]);
+        Host.Restart([new(Europe)]);
         Host.RunFor(10_000);
+        var connection = Story.Connect(Europe, "again");
+        var delete = new SqlBatch(
+            connection.Sql.Session with { Settings = session.Settings }, [SimSqlConnection.Command("DELETE FROM items RETURNING 1")]);
 
-        Assert.Equal(counted, Story.Send(connection, "DELETE FROM items RETURNING 1"));
-        Assert.Equal(counted == "1" ? "" : counted, Story.Send(connection, "BEGIN; LOCK TABLE items"));
-        Assert.Equal("", Story.Send(connection, "ROLLBACK"));
-        Assert.Equal(counted == "1" ? "" : counted, Story.Send(connection, "DROP TABLE items"));
-        Assert.Equal("4", Story.Send(connection, $"DISCARD TEMP; {Count}"));
+        Assert.Equal("55000", Story.Locks.Finish(Story.Locks.Start(() => connection.Sql.SendAsync(delete))).Text);
+        Assert.Equal(("55000", ""), (Story.Send(connection, "BEGIN; LOCK TABLE items"), Story.Send(connection, "ROLLBACK")));
+        Assert.Equal("55000", Story.Send(connection, "DROP TABLE items"));
+        Assert.Equal("4; 1", Story.Send(connection, $"DISCARD TEMP; {Count}; {Create}; {Count}"));
     }
 
     [Long]
@@ -208,7 +306,7 @@ public sealed class TemporaryTableTests
         Assert.All(sessions, session => Assert.Equal(StoreRight.RefusalCode, CodeOf(new ExecuteSqlBatch(
             SqlHost.Database, new(session, [SimSqlConnection.Command(Count)])))));
         Assert.Equal(StoreRight.RefusalCode, CodeOf(new ExecuteSql(SqlHost.Database, text, ReadBound.Strong)));
-        Assert.Null(CodeOf(new ExecuteSqlBatch(SqlHost.Database, new(plain, [SimSqlConnection.Command(Count)]))));
+        Assert.Null(CodeOf(new ExecuteSql(SqlHost.Database, text with { Connection = new("other", none, 0, [], []) }, ReadBound.Strong)));
 
         string? CodeOf<T>(StoreRequest<T> request)
             where T : class => Host.Ask(2, store => new ClientStore(store).AskAsync(request, SqlHost.Patient, default)).Error?.Code;
@@ -230,16 +328,13 @@ public sealed class TemporaryTableTests
             Assert.Null(host.Ask(1, _ => connection.QueryAsync(text)).Error);
         }
 
-        var name = new TableRef(SqlHost.Database, TemporaryTables.In(host.NodeOf(new(1)).System).Single().Info.Spec.Name);
+        var name = new TableRef(SqlHost.Database, $"{TemporarySchema.Of(connection.Session.Settings)!.Value.Name}.items");
         Assert.Empty(backups.Do((store, options) => store.ListDroppedTablesAsync(name.Database, options, default)).Items);
         Assert.Equal(2, backups.Do((store, options) => store.ListTablesAsync(name.Database, options, default)).Items.Length);
         Assert.Equal("table-not-found", backups.Try((store, how) => store.GetTableAsync(name, ReadBound.Strong, how, default)).Error?.Code);
         Assert.Equal("table-not-found", backups.Try((store, options) => store.DropTableAsync(name, options, default)).Error?.Code);
         Assert.Equal(("0A000", "42P01"), (host.Query(1, Create).State(), host.Query(1, $"TABLE {name.Table}").State()));
         Assert.Equal("0", host.Query(1, "SELECT count(*) FROM pg_class WHERE relpersistence = 't'").Text());
-        backups.BackUp(BackupStory.Spec("full"));
-        backups.End(backups.BeginRestore("full", "other"));
-        Assert.Single(TemporaryTables.In(host.NodeOf(new(1)).System));
 
         host.RunFor(10_000);
         feed = feed with { Start = new ChangeStart.After(page.Cursor) };
@@ -255,6 +350,7 @@ public sealed class TemporaryTableTests
         [
             "CREATE TEMP TABLE u (a int) LOCALITY GLOBAL", "ALTER TABLE t SET LOCALITY GLOBAL", "ALTER SCHEMA pg_temp RENAME TO mine",
             "CREATE TABLE u (a int DEFAULT nextval('s'))", "ALTER TABLE items ALTER n SET DEFAULT nextval('s')",
+            "SELECT * FROM t AS OF SYSTEM TIME '-1s'",
         ];
         Assert.All(forms, form => Assert.Equal("0A000", Story.Send(connection, form)));
         Assert.Equal("42704", Story.Send(connection, "SET geo.temporary_schema = 'pg_temp_1_0_0'"));

@@ -198,7 +198,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
 
     public void Release(ImmutableArray<KeyLock> locks)
     {
-        ImmutableArray<KeyLock> released = locks.IsEmpty ? [] : [.. locks.Where(Locks.Remove)];
+        ImmutableArray<KeyLock> released = locks.IsEmpty ? [] : [.. locks.Where(one => Locks.Remove(one) && !IsTemporary(one))];
         if (Locks.Count == 0 && !_keepsName)
         {
             ReleaseAll();
@@ -222,6 +222,9 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
             _ = UnlockAsync(new(owner.Id, []), nodes);
         }
     }
+
+    // No node has such a lock, and none may learn of its key.
+    private static bool IsTemporary(KeyLock one) => TemporaryTables.HasKey(one.Key);
 
     private void AddGrants(Key key, int position, ImmutableArray<HeldLock>.Builder grants)
     {

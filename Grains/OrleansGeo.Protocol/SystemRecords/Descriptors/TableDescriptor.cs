@@ -66,6 +66,10 @@ internal sealed record TableDescriptor(
     [StoredSince(3)]
     public ImmutableArray<int> DroppedHiddenIds { get; init; } = [];
 
+    /// <summary>For a temporary object, the checksums of <see cref="TemporaryUses"/>. No record in the catalog has any.</summary>
+    [StoredSince(4)]
+    public ImmutableArray<long> UsedDefinitions { get; init; } = [];
+
     /// <summary>No transaction may read its rows below this timestamp.</summary>
     public HlcTimestamp FilledAt => Lineage?.FilledAt ?? LoadedAt;
 

@@ -163,7 +163,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     private static bool IsForGateway(RangeOperation operation) => operation is RangeOperation.Forward or RangeOperation.AskGateway
         or RangeOperation.BackupWork or RangeOperation.FindLockOwners or RangeOperation.FindTableUsers or RangeOperation.TakeSequenceValues
         or RangeOperation.ReturnSequenceValues or RangeOperation.TakeAdvisoryLock or RangeOperation.ReleaseAdvisoryLocks
-        or RangeOperation.CallAdvisorySession;
+        or RangeOperation.CallAdvisorySession or RangeOperation.UseTemporaryTable;
 
     private static (Caller Caller, RangeOperation Operation) Unwrap(Caller caller, RangeOperation operation) => operation switch
     {

@@ -63,9 +63,10 @@ internal sealed class RewriteProgress(GatewayServices core, DraftServices servic
             });
     }
 
-    // A table that only this transaction knows has no place in the list.
+    // A table that only this transaction or its session knows has no place in the list.
     private OperationRecord? Begin() =>
-        draft.IsNew(work.Table.Lineage!.Predecessor) || OperationRecords.TooMany(core) is not null ? null
+        draft.IsNew(work.Table.Lineage!.Predecessor) || TemporaryTables.HasId(work.Table.Id) || OperationRecords.TooMany(core) is not null
+        ? null
         : new(_id, draft.Record.Database, work.Table.Spec.Name, OperationState.Running, core.Host.Clock, null)
         {
             Job = new(

@@ -61,6 +61,14 @@ internal sealed class EntryTransactions(
                 return Failed(job, table, failed);
             }
 
+            // No other request writes a temporary table, so its entries need no transaction.
+            if (TemporaryTables.HasId(table.Id))
+            {
+                var puts = SortedRuns.PutsOf(entries.Select(static one => one.Entry));
+                var (version, failure) = await SortedRuns.PutAsync(core, scope, puts, RunRules.Plain);
+                return failure is null ? job with { At = HlcTimestamp.Later(job.At, version) } : null;
+            }
+
             // A failed attempt has less to do next time, or nothing. So it gives up its priority: ranges need not keep a row free for it.
             scope.RestartAge();
             var body = new GuardedBody(core, reads, PlanOf(index, entries, found), found, readAt);

@@ -35,8 +35,6 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     public bool HasSchema(string name) => Database.Schemas.Contains(name);
 
-    public IEnumerable<TableDescriptor> TemporaryRecordsIn(string schema) => TemporaryTables.In(view, Database.Name, schema);
-
     public Collation? FindCollation(string schema, string name) => DatabaseCollations.Find(Database.Collations, schema, name);
 
     public SqlType? FindType(string schema, string name) =>

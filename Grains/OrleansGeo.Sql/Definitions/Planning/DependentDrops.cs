@@ -1,5 +1,3 @@
-using OrleansGeo.Requests;
-using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -49,25 +47,6 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
             var byPlanner = parts.ToLookup(static part => part.Kind is UserKind.Record or UserKind.Routine or UserKind.Trigger);
             Redefine(catalog.InfoOf(name), [.. byPlanner[true]]);
             DropParts(catalog.InfoOf(name), [.. byPlanner[false]]);
-        }
-
-        var foreign = plan.Drops.Select(static drop => drop.Record).Where(record =>
-            TemporaryNames.IsTable(record.Spec.Name) && QualifiedNames.SchemaOf(record.Spec.Name) != catalog.Path.Temporary);
-        foreach (var record in foreign.Where(static one => one.Spec.Kind != RecordKind.Table)
-            .DistinctBy(static one => QualifiedNames.SchemaOf(one.Spec.Name)))
-        {
-            LeavePlaceholder(record);
-        }
-    }
-
-    // A connection without any of its temporary objects takes them as lost. So it keeps a record of functions that has none.
-    private void LeavePlaceholder(TableDescriptor dropped)
-    {
-        var schema = QualifiedNames.SchemaOf(dropped.Spec.Name);
-        if (!catalog.TemporaryRecordsIn(schema).Any(static one => one.Spec is { Kind: RecordKind.Routines, Routines.IsEmpty: true }))
-        {
-            var record = RowlessObjects.TableOf(StoredRoutines.NameOf(schema, $"dropped_{dropped.Id}"), RecordKind.Routines);
-            plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)));
         }
     }
 

@@ -1,10 +1,39 @@
 namespace OrleansGeo.Sql;
 
-/// <summary>Executes the ON COMMIT of temporary tables, as the last statements of their block.</summary>
-internal static class CommitActions
+/// <summary>
+/// The part of a commit that concerns temporary tables. It comes before the commit of the permanent rows; see
+/// <see cref="TemporaryStore"/>.
+/// </summary>
+internal static class TemporaryCommit
 {
     /// <summary>Returns null, or the error that prevents the commit.</summary>
-    public static async Task<GeoError?> RunAsync(SqlServices sql, OpenBlock block, RequestState scope)
+    public static async Task<GeoError?> PrepareAsync(SqlServices sql, OpenBlock block, RequestState scope) =>
+        await RunActionsAsync(sql, block, scope) ?? await StoreRowsAsync(sql, block, scope);
+
+    // Afterwards the transaction has no key of a temporary table, so none reaches a range or a log.
+    private static async Task<GeoError?> StoreRowsAsync(SqlServices sql, OpenBlock block, RequestState scope)
+    {
+        var (state, view) = (block.State, scope.View);
+        if (state.Writes.CountIn(TemporaryTables.Keys) == 0 && block.Draft is null
+            && !state.Tables.All.Any(static table => TemporaryTables.HasId(table.Id)))
+        {
+            return null;
+        }
+
+        var writes = await sql.Core.RunAsync(state.Writes.Count > RunRules.RowsMax, () =>
+        {
+            var taken = state.Writes.In(TemporaryTables.Keys).Where(one => !view.Dropped.ContainsKey(one.Value.Table.Id))
+                .Select(one => state.WriteOf(one.Key, one.Value)).OfType<KeyWrite>().ToArray();
+            state.Writes = state.Writes.Without(TemporaryTables.HasKey);
+            return taken;
+        });
+        state.Savepoints.All.Clear();
+        await new ClosedReads(sql, block, scope).ForgetAsync(TemporaryTables.HasKey, TemporaryTables.HasKey);
+        return (await sql.Drafts.PutAsync(scope, writes, taken: null)).Error;
+    }
+
+    // ON COMMIT is executed as the last statements of the block.
+    private static async Task<GeoError?> RunActionsAsync(SqlServices sql, OpenBlock block, RequestState scope)
     {
         // After DISCARD TEMP, a block may have tables in several schemas.
         foreach (var tables in Dropped(block).GroupBy(SchemaOf).ToList())
