@@ -117,6 +117,8 @@ internal sealed class DefinitionPrinter(Func<int, string> nameOfColumn, PrintSty
 
     private string PrintNamedCall(Call call) => (call.Function.Name, call.Arguments) switch
     {
+        var (name, all) when VariadicCalls.NamedBy(call) is not null =>
+            $"{Identifiers.Quote(name)}({PrintAll(all[..^1])}{(all.Length > 1 ? ", " : "")}VARIADIC {Print(all[^1], Level.Any)})",
         ("nullif" or "greatest" or "least" or "row", var all) => $"{call.Function.Name.ToUpperInvariant()}({PrintAll(all)})",
         ("subscript", [var array, var index]) => $"{PrintContainer(array)}[{Print(index, Level.Any)}]",
         ("slice", [var array, var first, var last]) => $"{PrintContainer(array)}[{Print(first, Level.Any)}:{Print(last, Level.Any)}]",

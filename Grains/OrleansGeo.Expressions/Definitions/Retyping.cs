@@ -56,6 +56,7 @@ internal sealed class Retyping(Resolver resolver, Func<ColumnRef, Expression> re
     {
         var function when SpecialForms.TestOf(function) is var (test, isAll) =>
             resolver.Quantified(test.Name, operands[0], operands[1], isAll),
+        { Name: var name } when VariadicCalls.NamedBy(call) is not null => VariadicCalls.Resolve(resolver, name, operands),
         { IsOperator: true, Name: var symbol } => resolver.Operator(symbol, operands),
         { Name: "nullif" } => resolver.NullIf(operands[0], operands[1]),
         { Name: "greatest" } => resolver.Greatest(operands),

@@ -38,6 +38,7 @@ internal static class ExpressionCodec
         RowField = 22,
         SequenceValue = 23,
         LastValue = 24,
+        VariadicCall = 25,
     }
 
     /// <summary>Tells if a node can be written, without regard to its children.</summary>
@@ -121,6 +122,7 @@ internal static class ExpressionCodec
         _ when node.IsWholeRow() => NodeKind.WholeRow,
         Call { Function.IsVariadic: true, Arguments.IsEmpty: true } => throw SqlException.Unsupported("ROW() in a definition"),
         Call call when SpecialForms.TestOf(call.Function) is not null => NodeKind.QuantifiedCall,
+        Call call when VariadicCalls.NamedBy(call) is not null => NodeKind.VariadicCall,
         Call call when Signatures.Find(call.Function.ToString()) is null =>
             throw SqlException.Unsupported($"{call.Function.Name} in a definition"),
         _ => KindOf(node) ?? throw SqlException.Unsupported("this expression in a definition"),
@@ -276,6 +278,8 @@ internal static class ExpressionCodec
                 Defaults = reader.ReadList(static (ref r) => r.ReadInt32()),
             },
             (NodeKind.SequenceValue, [] or [_, _]) => new SequenceValue(stored.ReadLink(ref reader), children),
+            (NodeKind.VariadicCall, _) when VariadicCalls.TakingArray(Find<ScalarFunction>(reader.ReadString(), children.Length))
+                is { } function => new Call(function, children, stored.ReadType(ref reader)),
             (NodeKind.LastValue, []) => SequenceValue.Last,
             (NodeKind.NextValue, []) => new NextValue(stored.ReadLink(ref reader)),
             (NodeKind.Keyword, [var value]) => new KeywordValue(reader.ReadString(), value),

@@ -6,6 +6,15 @@ internal static class VariadicCalls
     private static readonly Dictionary<ScalarFunction, ScalarFunction> s_withArray = FunctionCatalog.BuiltIn.All
         .OfType<ScalarFunction>().Where(static function => function.IsVariadic).Distinct().ToDictionary(static one => one, WithArray);
 
+    private static readonly Dictionary<ScalarFunction, ScalarFunction> s_plain =
+        s_withArray.ToDictionary(static pair => pair.Value, static pair => pair.Key);
+
+    /// <summary>Returns the function that a call names; null unless the call has VARIADIC.</summary>
+    public static ScalarFunction? NamedBy(Call call) => s_plain.GetValueOrDefault(call.Function);
+
+    /// <summary>Does the reverse.</summary>
+    public static ScalarFunction? TakingArray(ScalarFunction named) => s_withArray.GetValueOrDefault(named);
+
     public static Expression Resolve(Resolver resolver, string name, ImmutableArray<Expression> arguments)
     {
         var array = arguments[^1];

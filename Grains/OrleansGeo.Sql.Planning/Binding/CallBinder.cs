@@ -16,8 +16,8 @@ internal static class CallBinder
             return special;
         }
 
-        // The text of a stored expression would lose the word VARIADIC.
-        if (call.Arguments is [.. var before, ArgumentSyntax { Name: null } array] && scope.Statement.IsForPlan)
+        // Nodes of version 3 cannot read VARIADIC in an expression that is stored as a string.
+        if (call.Arguments is [.. var before, ArgumentSyntax { Name: null } array] && scope.Statement.Catalog is not null)
         {
             RequirePlain(call);
             return VariadicCalls.Resolve(scope.Resolver, call.Name, ExpressionBinder.BindAll([.. before, array.Value], scope));

@@ -1,5 +1,3 @@
-using OrleansGeo.Primitives;
-using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 

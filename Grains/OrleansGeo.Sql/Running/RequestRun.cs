@@ -214,6 +214,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         {
             throw new StoreFailedException(Numbered(told, position) ?? told);
         }
+        catch (Exception failure) when (MayTakeValuesUnseen(query) && run.Request.ErrorOf(failure) is { } error)
+        {
+            throw new StoreFailedException(SqlErrors.With(Numbered(error, position) ?? error, CurrentValues.ChangedFact, "true"));
+        }
         catch (Exception failure) when (Numbered(run.Request.ErrorOf(failure), position) is { } numbered)
         {
             throw new StoreFailedException(numbered);
@@ -223,6 +227,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             _routines?.Triggers?.Dispose();
         }
     }
+
+    // The text of a query does not show its session that a view calls nextval.
+    private bool MayTakeValuesUnseen(PreparedQuery query) => query.ChangesSequences
+        && run.Request is { Part: { FirstWritten: null, Inner: null }, Whole.Sql.Connection: not null };
 
     private GeoError? Numbered(GeoError? error, int query) =>
         run.Request.Part.Queries.ElementAtOrDefault(query) is { } statement ? run.Request.Numbered(error, statement) : null;

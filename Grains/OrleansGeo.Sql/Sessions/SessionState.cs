@@ -214,7 +214,8 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
             }
         }
 
-        if (outcomes.Error is not null && queries.Skip(outcomes.Results.Length).Any(static query => query.MayTakeValues))
+        if (outcomes.Error is { } error && (error.Facts?.ContainsKey(CurrentValues.ChangedFact) == true
+            || queries.Skip(outcomes.Results.Length).Any(static query => query.MayTakeValues)))
         {
             Session = Session with { Sequences = SqlSequenceValues.Unknown };
         }

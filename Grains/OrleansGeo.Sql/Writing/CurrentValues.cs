@@ -5,6 +5,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Answers currval and lastval from the values that the session had before the statement. Pure.</summary>
 internal static class CurrentValues
 {
+    /// <summary>The fact of an error whose query may have changed these values before it failed.</summary>
+    public const string ChangedFact = "changedSequences";
+
     /// <summary>Returns the properties for a statement that calls these functions.</summary>
     public static SqlConnection With(SqlConnection connection, SqlSession session) =>
         connection with { CurrentValues = session.Sequences ?? SqlSequenceValues.None };

@@ -1,4 +1,3 @@
-using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Backups;
 using OrleansGeo.Tests.Simulation.Scenarios;

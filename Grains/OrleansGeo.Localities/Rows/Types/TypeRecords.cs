@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Expressions;
 using OrleansGeo.Sql.Planning.Binding;
-using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Localities;
 

@@ -211,8 +211,12 @@ internal sealed class ViewRecorder(string query, bool namesResults)
             return;
         var first = IndexOf[star.Qualifier.IsEmpty ? star.Offset : star.Qualifier[0].Offset];
         var last = star.Qualifier.IsEmpty ? first : IndexOf[star.Qualifier[^1].Offset] + 2;
+
+        // The other spellings are (t).* and (t.*).*.
         for (; !star.Qualifier.IsEmpty && _tokens[last - 1].Is(")"); last++)
             first--;
+        if (first > 0 && _tokens[first - 1].Is("(") && _tokens[last + 1].Is(")") && _tokens[last + 2].Is(".") && _tokens[last + 3].Is("*"))
+            (first, last) = (first - 1, last + 3);
         var list = string.Join(", ", columns.Select(TextOf));
         _edits[first] = (last, [_tokens[last].Is("*") ? list : $"SELECT {list} FROM"]);
 

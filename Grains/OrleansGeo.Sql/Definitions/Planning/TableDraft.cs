@@ -74,7 +74,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public CheckSpec AddCheck(CheckSyntax syntax)
     {
         var (stored, bound) = Binder.Store(syntax.Condition, PlaceKind.Check, Spec);
-        string[] only = bound.ColumnIds() is [var position] ? [Spec.Columns[position].Name] : [];
+        string[] only = bound.NamedColumnIds() is [var position] ? [Spec.Columns[position].Name] : [];
         var name = syntax.Name?.Text ?? DefinitionNames.Generated(LocalName, only, "check", HasConstraint);
         return AddCheck(new CheckSpec(name, stored.Text) { Tree = stored.Tree }, syntax.Name?.Offset ?? syntax.Offset);
     }

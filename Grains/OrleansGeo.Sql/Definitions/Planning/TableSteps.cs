@@ -90,6 +90,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
             plan.Drops.Add(new(Before, cascades, Before.ColumnIds[position]));
         }
 
+        plan.Losses.AddRange(indexes.SelectMany(index => LossesOf(index.Name, cascades)));
         _droppedColumns.Add((name, plan.Offset));
         _droppedIndexes.AddRange(indexes);
         _droppedChecks.AddRange(checks.Select(check => (check, ColumnsOf(check))));
@@ -224,8 +225,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         var rest = table.Spec.Indexes.RemoveAll(index => index.Name == name);
         ForeignKeySteps.DropDependents(this, table.Spec with { Indexes = rest }, $"index {name}", cascades);
-        plan.Losses.AddRange(table.Catalog.Objects.UsesOf(Before.Identity).Where(one => one.Use.Index == name)
-            .Select(one => new LostUse($"index {name}", cascades, one.User, one.Use)));
+        plan.Losses.AddRange(LossesOf(name, cascades));
         plan.Add(DropOf(table.Spec.Indexes.First(index => index.Name == name)) with { Excuse = excuse });
         table.Spec = table.Spec with { Indexes = rest };
     }
@@ -253,6 +253,9 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     private static IndexState? StateOf(TableDescriptor info, string index) =>
         info.IndexStates.Where((_, i) => info.Spec.Indexes[i].Name == index).FirstOrDefault();
+
+    private IEnumerable<LostUse> LossesOf(string index, bool cascades) => table.Catalog.Objects.UsesOf(Before.Identity)
+        .Where(one => one.Use.Index == index).Select(one => new LostUse($"index {index}", cascades, one.User, one.Use));
 
     /// <summary>Drops the indexes and checks of dropped columns now, if one of them has a name.</summary>
     public void FreeConstraintName(string name)

@@ -114,6 +114,16 @@ ALTER TABLE limits DROP highest CASCADE; INSERT INTO sales (n) VALUES (11) RETUR
 > n: integer | most: integer | note: text | later: integer
 > 11 | NULL | NULL | NULL
 > INSERT 0 1
+CREATE TABLE parts (list text[], CHECK (parts IS NOT NULL), CHECK (concat_ws('-', VARIADIC list) <> 'a-b'));
+> CREATE TABLE
+ALTER TABLE parts ALTER list TYPE varchar[]; INSERT INTO parts VALUES ('{a}'); SELECT conname FROM pg_constraint
+    WHERE conrelid = 'parts'::regclass AND pg_get_constraintdef(oid) LIKE '%VARIADIC list%';
+> ALTER TABLE
+> INSERT 0 1
+> conname: name
+> parts_list_check
+INSERT INTO parts VALUES ('{a,b}');
+> ERROR 23514
 -- The functions of sequences.
 CREATE SEQUENCE batches; CREATE SEQUENCE marks; CREATE TABLE heads (id serial);
 > CREATE SEQUENCE

@@ -102,6 +102,12 @@ DO $$ BEGIN EXECUTE 'CREATE VIEW copy AS ' || pg_get_viewdef('names'); END $$; S
 SELECT attname, atttypid::regtype FROM pg_attribute WHERE attrelid = 'names'::regclass AND attnum = 1;
 > attname: name | atttypid: regtype
 > t | text
+SELECT 1 / (nextval - nextval) FROM numbers;
+> ERROR 22012
+-- refused: 0A000
+SELECT * FROM current;
+> currval: bigint
+> 53
 START TRANSACTION READ ONLY; SELECT * FROM numbers;
 > ERROR 25006
 CREATE VIEW wrong AS SELECT 'missing'::regclass;
@@ -111,6 +117,12 @@ DROP SEQUENCE other."it's";
 SELECT count(*) FROM pg_depend WHERE refobjid = 'of_n'::regclass;
 > count: bigint
 > 1
+START TRANSACTION; ALTER TABLE items DROP n CASCADE; SELECT count(*) FROM pg_views WHERE viewname = 'names'; ROLLBACK;
+> START TRANSACTION
+> ALTER TABLE
+> count: bigint
+> 0
+> ROLLBACK
 DROP INDEX of_n;
 > ERROR 2BP01
 DROP INDEX of_n CASCADE; SELECT viewname FROM pg_views WHERE schemaname = 'public' ORDER BY 1;
@@ -230,6 +242,11 @@ ALTER TABLE items DROP s CASCADE; SELECT viewname FROM pg_views WHERE schemaname
 > viewname: name
 > counted
 > whole
+CREATE VIEW twice AS SELECT (items.*).* FROM items; SELECT id FROM twice ORDER BY 1;
+> CREATE VIEW
+> id: integer
+> 1
+> 2
 CREATE VIEW wrong AS SELECT ROW(1, 2);
 > ERROR 42P16
 -- Two tables can have one name.
