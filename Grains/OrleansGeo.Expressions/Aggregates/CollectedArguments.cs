@@ -1,8 +1,8 @@
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// Collects the arguments of all rows in one array, for a user's aggregate. They can have any types, so no other function may get it.
-/// A row without arguments adds a null.
+/// Collects the arguments of all rows in one array, for a user's aggregate or a rank. They can have any types, so no other function may
+/// get it. A row without arguments adds a null.
 /// </summary>
 internal sealed class CollectedArguments : AggregateState
 {

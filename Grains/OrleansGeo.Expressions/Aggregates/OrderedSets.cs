@@ -1,56 +1,86 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>Percentiles, ranks and the most frequent value. Each function takes the sorted values of a group as an array.</summary>
+/// <summary>Percentiles, ranks and the most frequent value. Each function takes the values of a group as an array.</summary>
 internal static class OrderedSets
 {
     private const FunctionTraits Traits = FunctionTraits.AcceptsNulls;
 
+    // For each key, a rank gets the value that it ranks, and the flags for DESC and NULLS FIRST.
+    private const int ArgumentsPerKey = 3;
+
     private static readonly ScalarFunction[] s_all =
     [
-        new("percentile_cont", [SqlType.AnyArray, SqlType.Double], SqlType.Double, Traits, static _ => Continuous),
-        new("percentile_disc", [SqlType.AnyArray, SqlType.Double], SqlType.AnyElement, Traits, static _ => Discrete),
+        Percentile("percentile_cont", Continuous),
+        Percentile("percentile_disc", static (values, fraction) => values[Math.Max((int)Math.Ceiling(fraction * values.Length) - 1, 0)]),
         new("mode", [SqlType.AnyArray], SqlType.AnyElement, Traits, static _ => Mode),
-        Rank("rank", SqlType.BigInt, static (call, all) => SqlValue.Int64(1 + all.Count(one => OrderOf(one, call) < 0))),
-        Rank("dense_rank", SqlType.BigInt, DenseRank),
-        Rank("percent_rank", SqlType.Double,
-            static (call, all) => SqlValue.Double(all.Count(one => OrderOf(one, call) < 0) / Math.Max(all.Length, 1.0))),
-        Rank("cume_dist", SqlType.Double,
-            static (call, all) => SqlValue.Double((1 + all.Count(one => OrderOf(one, call) <= 0)) / (all.Length + 1.0))),
+        Rank("rank", SqlType.BigInt, static (before, _, _) => SqlValue.Int64(1 + before)),
+        Rank("dense_rank", SqlType.BigInt, static (before, _, _) => SqlValue.Int64(1 + before)),
+        Rank("percent_rank", SqlType.Double, static (before, _, all) => SqlValue.Double(before / Math.Max(all, 1.0))),
+        Rank("cume_dist", SqlType.Double, static (before, equal, all) => SqlValue.Double((1 + before + equal) / (all + 1.0))),
     ];
+
+    private delegate SqlValue RankFormula(int before, int equal, int all);
 
     public static ScalarFunction? Find(string name) => Array.Find(s_all, function => function.Name == name);
 
-    /// <summary>Tells whether the function ranks a further value. Its last arguments are true for DESC and for NULLS FIRST.</summary>
-    public static bool IsRank(ScalarFunction function) => function.Parameters[^1] == SqlType.Boolean;
+    /// <summary>
+    /// Tells whether the function ranks a further row. Its array is that of <see cref="CollectedArguments"/>, for dense_rank without
+    /// duplicates. The array of the other functions is sorted.
+    /// </summary>
+    public static bool IsRank(ScalarFunction function) => function.IsVariadic;
 
-    private static ScalarFunction Rank(string name, SqlType result, Func<Invocation, SqlValue[], SqlValue> body) => new(
-        name, [SqlType.AnyArray, SqlType.AnyElement, SqlType.Boolean, SqlType.Boolean], result, Traits,
-        _ => call => body(call, call[0].IsNull ? [] : call[0].AsArray));
+    private static ScalarFunction Rank(string name, SqlType result, RankFormula formula) =>
+        new(name, [SqlType.Any], result, Traits | FunctionTraits.Variadic, _ => call => Rank(call, formula));
 
-    private static SqlValue DenseRank(Invocation call, SqlValue[] all) =>
-        SqlValue.Int64(1 + all.Where((one, i) => OrderOf(one, call) < 0 && (i == 0 || Compare(all[i - 1], one, call) != 0)).Count());
-
-    private static int OrderOf(SqlValue member, Invocation call) => Compare(member, call[1], call);
-
-    private static int Compare(SqlValue left, SqlValue right, Invocation call) => left.IsNull || right.IsNull
-        ? left.IsNull.CompareTo(right.IsNull) * (call[3].IsTrue ? -1 : 1)
-        : Math.Sign(call.TypeOf(1).Behavior.Compare(left, right)) * (call[2].IsTrue ? -1 : 1);
-
-    private static SqlValue Continuous(Invocation call)
+    private static SqlValue Rank(Invocation call, RankFormula formula)
     {
-        if (FractionOf(call) is not { } fraction || ValuesOf(call) is not [_, ..] values)
+        var (members, keys, before, equal) = (call[0].IsNull ? [] : call[0].AsArray, call.Count / ArgumentsPerKey, 0, 0);
+        for (var first = 0; first < members.Length; first += keys)
         {
-            return default;
+            var order = 0;
+            for (var key = 0; key < keys && order == 0; key++)
+            {
+                order = Compare(members[first + key], call, 1 + (key * ArgumentsPerKey));
+            }
+
+            before += order < 0 ? 1 : 0;
+            equal += order == 0 ? 1 : 0;
         }
 
-        var place = fraction * (values.Length - 1);
-        var (low, high) = (values[(int)place].AsDouble, values[(int)Math.Ceiling(place)].AsDouble);
-        return SqlValue.Double(double.IsInteger(place) ? low : low + ((place - (int)place) * (high - low)));
+        return formula(before, equal, members.Length / keys);
     }
 
-    private static SqlValue Discrete(Invocation call) => FractionOf(call) is { } fraction && ValuesOf(call) is [_, ..] values
-        ? values[Math.Max((int)Math.Ceiling(fraction * values.Length) - 1, 0)]
-        : default;
+    private static int Compare(SqlValue member, Invocation call, int sought) => member.IsNull || call[sought].IsNull
+        ? member.IsNull.CompareTo(call[sought].IsNull) * (call[sought + 2].IsTrue ? -1 : 1)
+        : Math.Sign(call.TypeOf(sought).Behavior.Compare(member, call[sought])) * (call[sought + 1].IsTrue ? -1 : 1);
+
+    // The second argument is a fraction, or an array of fractions.
+    private static ScalarFunction Percentile(string name, Func<SqlValue[], double, SqlValue> valueAt) =>
+        new(name, [SqlType.AnyArray, SqlType.Any], SqlType.Any, Traits, _ => call => Percentile(call, valueAt));
+
+    private static SqlValue Percentile(Invocation call, Func<SqlValue[], double, SqlValue> valueAt)
+    {
+        var values = ValuesOf(call);
+        return call.TypeOf(1).Element is null ? At(call[1])
+            : call[1].IsNull || values is [] ? default
+            : SqlValue.Array(Array.ConvertAll(call[1].AsArray, At));
+
+        SqlValue At(SqlValue fraction) => fraction switch
+        {
+            { IsNull: true } => default,
+            { AsDouble: >= 0 and <= 1 } => values is [] ? default : valueAt(values, fraction.AsDouble),
+            _ => throw new SqlException(SqlStates.NumericOutOfRange, "a percentile must be between 0 and 1"),
+        };
+    }
+
+    private static SqlValue Continuous(SqlValue[] values, double fraction)
+    {
+        var place = fraction * (values.Length - 1);
+        var (low, high, part) = (values[(int)place], values[(int)Math.Ceiling(place)], place - (int)place);
+        return double.IsInteger(place) ? low
+            : low.Reference is Interval ? Interval.Of(high).Subtract(Interval.Of(low)).Multiply(part).Add(Interval.Of(low)).ToValue()
+            : SqlValue.Double(low.AsDouble + (part * (high.AsDouble - low.AsDouble)));
+    }
 
     // Of equally frequent values, the first wins.
     private static SqlValue Mode(Invocation call)
@@ -70,11 +100,4 @@ internal static class OrderedSets
     }
 
     private static SqlValue[] ValuesOf(Invocation call) => call[0].IsNull ? [] : Array.FindAll(call[0].AsArray, static one => !one.IsNull);
-
-    private static double? FractionOf(Invocation call) => call[1] switch
-    {
-        { IsNull: true } => null,
-        { AsDouble: >= 0 and <= 1 and var fraction } => fraction,
-        _ => throw new SqlException(SqlStates.NumericOutOfRange, "a percentile must be between 0 and 1"),
-    };
 }

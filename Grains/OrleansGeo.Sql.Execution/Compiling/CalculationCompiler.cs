@@ -58,6 +58,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     private IDeferredValues RunnerOf(WaitingCall call) => call switch
     {
         SequenceCall sequence => new SequenceRunner(sequence),
+        UnchangedRow row => new UnchangedRowRunner(row.Table),
         FoldCall fold => run.Track(new FoldRunner(fold, CompileIn(fold.Fold, fold.Fold.Step), CompileIn(fold.Fold, fold.Fold.Final))),
         _ => new GatewayRunner(call, call.HasEffects ? null : run.Track(new RecentOutcomes())),
     };

@@ -171,14 +171,19 @@ internal sealed class OperatorCompiler
     }
 
     // A bounded sort relies on the whole count.
-    private LimitOperator CompileLimit(LimitNode limit, ImmutableArray<int> outer)
+    private Operator CompileLimit(LimitNode limit, ImmutableArray<int> outer)
     {
+        var numbers = Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer);
+        if (!limit.Ties.IsEmpty)
+        {
+            var input = CompileInput(limit, outer);
+            var ties = new RowOrder(input.SlotsOf(limit.Ties));
+            return input.Trim(new LimitOperator(input.Build(), numbers, isLazy: true, ties));
+        }
+
         var isLazy = limit.Input.HasEffects()
             && (limit.Count is null || !limit.Descendants(entersSubqueries: false).Any(node => node is SortNode));
-        return new(
-            Compile(limit.Input, outer, isBounded: !isLazy),
-            Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer),
-            isLazy);
+        return new LimitOperator(Compile(limit.Input, outer, isBounded: !isLazy), numbers, isLazy, ties: null);
     }
 
     private Operator CompileSort(SortNode sort, ImmutableArray<int> outer, bool isBounded)
@@ -269,8 +274,8 @@ internal sealed class OperatorCompiler
     private JoinShape CompileShape(JoinKind kind, PlanNode left, PlanNode right, Expression? condition, ImmutableArray<int> outer)
     {
         var (leftColumns, rightColumns) = (left.Columns, right.Columns);
-        return new(kind, leftColumns.Length, rightColumns.Length,
-            condition is null ? null : Calculate([condition], [.. leftColumns, .. rightColumns], outer));
+        var test = condition is null ? null : Calculate([condition], [.. leftColumns, .. rightColumns], outer);
+        return new(kind, leftColumns.Length, rightColumns.Length, test) { IsStepwise = _hasSteps && condition?.IsStepwise() == true };
     }
 
     // Returns the join for any operator with the columns of its left input.

@@ -134,7 +134,8 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
     private async IAsyncEnumerable<Batch> ProbeAsync(
         Frame frame, Side probe, IAsyncEnumerable<Batch> rows, KeyedRows table, BitArray? matched)
     {
-        var (output, buffer) = (new BatchBuilder { CountsBytes = table.IsSorted }, new SqlValue[probe.Keys.Length]);
+        var output = new BatchBuilder { CountsBytes = table.IsSorted, RowsMax = shape.IsStepwise ? 1 : BatchRowsMax };
+        var buffer = new SqlValue[probe.Keys.Length];
         await foreach (var batch in rows)
         {
             foreach (var row in batch)

@@ -11,6 +11,9 @@ internal sealed class JoinShape(JoinKind kind, int leftWidth, int rightWidth, Ca
 
     public bool ReturnsPairs => kind is not (JoinKind.Semi or JoinKind.Anti);
 
+    /// <summary>True if the condition has effects, such as an advisory lock. No pair may then be tested before its row is needed.</summary>
+    public bool IsStepwise { get; init; }
+
     public ValueTask<bool> MatchesAsync(Frame frame, SqlValue[] left, SqlValue[] right)
     {
         if (frame.Run.Spend((condition?.WorkBytes ?? 0) + (16 * (_pair.Length + 1))) || condition is { HasSubqueries: true })
@@ -68,6 +71,8 @@ internal sealed class BatchBuilder
     /// <summary>True if its rows may come from disk, so that nothing else bounds their memory.</summary>
     public bool CountsBytes { get; init; }
 
+    public int RowsMax { get; init; } = Operator.BatchRowsMax;
+
     public bool HasRows => _rows.Count > 0;
 
     /// <summary>Adds a row unless it is null, and tells if the batch is full.</summary>
@@ -79,7 +84,7 @@ internal sealed class BatchBuilder
             _bytes += CountsBytes ? MemoryBudget.BytesOf(row) : 0;
         }
 
-        return _rows.Count >= Operator.BatchRowsMax || _bytes > BytesMax;
+        return _rows.Count >= RowsMax || _bytes > BytesMax;
     }
 
     public Batch Take()

@@ -19,7 +19,7 @@ internal sealed class LockOperator(Operator input, LockNode node, Calculation ha
                 var isLocked = await frame.Run.Sink.LockAsync(node.Table, stored, node.Locking, node.Strength);
                 Batch locked = [.. rows.Where((_, i) => isLocked[i])];
                 next += rows.Count;
-                wanted = wanted > locked.Count ? wanted - locked.Count : goal;
+                wanted = wanted > locked.Count ? wanted - locked.Count : node.IsBelowTies ? 1 : goal;
                 await frame.Run.SpendAsync(rows.Count * StatementRun.RowWorkBytes);
                 if (locked.Count > 0)
                 {

@@ -33,9 +33,8 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
     public override SqlValue[]? Write(Frame frame, SqlValue[] row)
     {
         var (values, changes) = (_values.Evaluate(frame, row), frame.Run.Changes);
-        var meetsWritten = Array.Exists(_written!, keys => keys.Contains(values));
-        if (!meetsWritten
-            && Array.TrueForAll(_handles.Evaluate(frame, row), stored => stored.IsNull || changes.IsChanged(node.Table, stored)))
+        var (meetsWritten, stored) = FindConflict(values, _handles.Evaluate(frame, row), changes);
+        if (!meetsWritten && stored.IsNull)
         {
             changes.Insert(node, values);
             return _updater is null ? row : [.. row, SqlValue.False];
@@ -56,10 +55,25 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
         // DO UPDATE locks the row also if its WHERE is false.
         if (_updater is not null)
         {
-            changes.Lock(node.Table, _handles.Evaluate(frame, row)[0]);
+            changes.Lock(node.Table, stored);
         }
 
         return null;
+    }
+
+    // The first key with a conflict decides. The other row is one that the statement has written, or a stored one.
+    private (bool IsWritten, SqlValue Stored) FindConflict(SqlValue[] values, SqlValue[] handles, PendingChanges changes)
+    {
+        for (var i = 0; i < handles.Length; i++)
+        {
+            var isWritten = _written![i].Contains(values);
+            if (isWritten || (!handles[i].IsNull && !changes.IsChanged(node.Table, handles[i])))
+            {
+                return (isWritten, handles[i]);
+            }
+        }
+
+        return default;
     }
 
     private WrittenKeys[] CreateKeys(StatementRun run) =>
@@ -128,5 +142,23 @@ internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnum
 
             return _nullsConflict || Array.TrueForAll(key, static value => !value.IsNull) ? key : null;
         }
+    }
+}
+
+/// <summary>Answers an <see cref="UnchangedRow"/>.</summary>
+internal sealed class UnchangedRowRunner(SqlTable table) : IDeferredValues
+{
+    public Outcome? Shared => null;
+
+    public Outcome? Recall(SqlValue[] arguments) => null;
+
+    public ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
+    {
+        foreach (var (_, handle, row, slot) in requests)
+        {
+            row.Known[slot] = new(SqlValue.Boolean(!handle[0].IsNull && !frame.Run.Changes.IsChanged(table, handle[0])));
+        }
+
+        return default;
     }
 }

@@ -23,6 +23,9 @@ internal sealed record ColumnOrigin(PlanColumn Column, QueryLevel Level, ColumnR
 
     /// <summary>The ids of the primary key of the column's table, if the column comes directly from one.</summary>
     public ImmutableArray<int> PrimaryKey { get; init; } = [];
+
+    /// <summary>False if two stored values of that key can be equal in SQL, such as times that differ only in their nanoseconds.</summary>
+    public bool HasUniqueKey { get; init; }
 }
 
 /// <summary>Gives the columns of a statement their ids, and knows where each comes from.</summary>

@@ -124,8 +124,9 @@ internal sealed class CommonTable
         if (mistake is not null)
             throw new SqlException(SqlStates.InvalidRecursion, $"the recursive query \"{Name}\" must not appear {mistake}", offset);
         IsRecursive = true;
-        scope.Level.SelfReferenceOffset = offset;
-        return new(Id, Name, CopyColumns(scope));
+        var columns = CopyColumns(scope);
+        (scope.Level.SelfReferenceOffset, scope.Level.Traversed) = (offset, Traversal?.AddedIn(columns, scope));
+        return new(Id, Name, columns);
     }
 
     private ImmutableArray<PlanColumn> CopyColumns(Scope scope) =>

@@ -92,10 +92,12 @@ internal static class FromBinder
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
         };
         scope.Statement.NewView?.NoteTable(syntax, table, relation, scope);
-        ImmutableArray<int> primaryKey = [.. (table.AddedPrimaryKey ?? table.PrimaryKey).Select(position => columns[position].Id)];
+        var looseKey = table.FindLoosePrimaryKey();
+        var positions = looseKey ?? table.AddedPrimaryKey ?? table.PrimaryKey;
+        ImmutableArray<int> primaryKey = [.. positions.Select(position => columns[position].Id)];
         columns = columns.Add(version);
         foreach (var column in columns)
-            scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
+            scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey, HasUniqueKey = looseKey is null };
         return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.LocalName, columns), [relation]);
     }
 

@@ -10,7 +10,13 @@ internal sealed class Grouping
     private readonly bool _isGrouped;
     private readonly int _largestKeyNodes;
     private readonly List<Projection> _keys = [];
-    private readonly Dictionary<Expression, PlanColumn> _computedKeys = [];
+    private readonly Dictionary<PlanColumn, GroupKey> _origins = [];
+    private readonly Dictionary<GroupKey, ColumnRef> _columnsOfKeys = [];
+
+    // The columns that replace the expressions which are equal to a key.
+    private readonly Dictionary<Expression, ColumnRef> _computedKeys = [];
+
+    // The columns of the rows that the groups have too, with the same ids.
     private readonly HashSet<int> _keyIds = [];
 
     // The table functions of the select list that keys need. They run before the grouping.
@@ -22,19 +28,15 @@ internal sealed class Grouping
     {
         (_scope, _sets) = (scope, sets);
         _isGrouped = sets is not null || scope.Level.Aggregates.Count > 0;
-        if (scope.Level.GroupingCalls.Exists(call => call.Keys.Except(sets?.Keys ?? []).Any()))
+        if (scope.Level.GroupingCalls.Exists(call => call.Keys.Except(sets?.Keys.Select(key => key.Value) ?? []).Any()))
             throw new SqlException(SqlStates.GroupingError, "the arguments of GROUPING must be keys of GROUP BY");
-        foreach (var key in sets?.Keys ?? [])
+
+        // An expression that is equal to several keys means the first in the select list.
+        foreach (var key in sets is { AreSeveral: true } ? [.. sets.Keys.OrderBy(static key => key.Target)] : sets?.Keys ?? [])
         {
-            _largestKeyNodes = Math.Max(_largestKeyNodes, key.Descendants().Count());
-            var isOptional = sets!.IsOptional(key);
-            if (isOptional && key is Constant)
-                throw SqlException.Unsupported("a constant in a grouping set");
-            if (!isOptional && key is ColumnRef column && Owns(column))
-                AddKey(column);
-            else if (!_computedKeys.ContainsKey(key))
-                _keys.Add(new(_computedKeys[key] = scope.AddColumn(ResultNames.Unnamed, key.Type), key));
-            var calls = key.FindColumns().Where(read => Owns(read) && scope.Columns[read.Column].Role == ColumnRole.SetFunction);
+            _largestKeyNodes = Math.Max(_largestKeyNodes, key.Value.Descendants().Count());
+            _columnsOfKeys[key] = AddKey(key);
+            var calls = key.Value.FindColumns().Where(read => Owns(read) && scope.Columns[read.Column].Role == ColumnRole.SetFunction);
             _earlySetFunctions.UnionWith(calls.Select(call => call.Column));
         }
     }
@@ -45,6 +47,14 @@ internal sealed class Grouping
 
     /// <summary>Returns the expression in terms of the keys and aggregates.</summary>
     public Expression Lift(Expression value) => _isGrouped ? value.Rewrite(LiftNode) : value;
+
+    /// <summary>Does the same for the item of the select list with an index.</summary>
+    public Expression LiftItem(Expression value, int target) =>
+        _sets is { AreSeveral: true } && _columnsOfKeys.TryGetValue(new(value, target), out var column) ? column : Lift(value);
+
+    /// <summary>Does the same for a key of a window, which PostgreSQL takes as an item of the select list.</summary>
+    public Expression LiftKey(Expression value) =>
+        _sets is { AreSeveral: true } ? LiftItem(value, _sets.KeyOf(value, offset: 0).Target) : Lift(value);
 
     /// <summary>Returns the table functions of the select list that run after the grouping.</summary>
     public ImmutableArray<TableFunctionColumn> LiftSetFunctions() =>
@@ -66,10 +76,30 @@ internal sealed class Grouping
                 throw WindowBinder.NotAllowed(Clause.GroupBy, _scope.Columns.OffsetOf(window));
         }
         plan = Expand(plan, [.. early]);
-        return _sets?.Apply(plan, _keys) ?? new AggregateNode(plan, [], [.. _scope.Level.Aggregates]);
+        return _sets?.Apply(plan, _keys, _origins) ?? new AggregateNode(plan, [], [.. _scope.Level.Aggregates]);
     }
 
     private bool Owns(ColumnRef column) => _scope.Columns[column.Column].Level == _scope.Level;
+
+    private ColumnRef AddKey(GroupKey key)
+    {
+        var value = key.Value;
+        if (value is ColumnRef column && Owns(column) && !_sets!.IsOptional(key))
+        {
+            AddKey(column);
+            return column;
+        }
+
+        var computed = _scope.AddColumn(ResultNames.Unnamed, value.Type);
+        _keys.Add(new(computed, value));
+        _origins[computed] = key;
+
+        // A constant keeps its value wherever else the query has it, also in the groups of a set that lacks the key.
+        var isConstant = _sets!.IsOptional(key) && value.IsImmutable() && value.FindColumns().Count == 0;
+        if (!isConstant && !(value is ColumnRef plain && _keyIds.Contains(plain.Column)))
+            _computedKeys.TryAdd(value, computed.Reference);
+        return computed.Reference;
+    }
 
     private void AddKey(ColumnRef column)
     {
@@ -84,11 +114,19 @@ internal sealed class Grouping
             // The hash of an expression costs its size.
             _scope.Budget.Measure(node, offset: 0);
             if (_computedKeys.TryGetValue(node, out var key))
-                return key.Reference;
+                return key;
         }
-        foreach (var column in node switch { ColumnRef single => [single], Subquery query => query.OuterColumns, _ => [] })
+        if (node is ColumnRef column)
             RequireGrouped(column);
-        return null;
+        return node is Subquery query ? LiftSubquery(query) : null;
+    }
+
+    private Expression? LiftSubquery(Subquery query)
+    {
+        foreach (var column in query.OuterColumns.Where(column => !_computedKeys.ContainsKey(column)))
+            RequireGrouped(column);
+        return !query.OuterColumns.Any(_computedKeys.ContainsKey) ? null
+            : query.WithChildren([.. query.Children.Select(Lift)]).ReplaceColumns(_computedKeys.GetValueOrDefault);
     }
 
     private void RequireGrouped(ColumnRef column)
@@ -97,12 +135,16 @@ internal sealed class Grouping
             return;
         var origin = _scope.Columns[column.Column];
         var offset = _scope.Columns.OffsetOf(column);
-        if (_computedKeys.ContainsKey(column))
-            throw SqlException.Unsupported("a subquery that reads a key which some grouping sets lack", offset);
         if (_earlySetFunctions.Contains(column.Column))
             throw SqlException.Unsupported("a set-returning function both inside and outside of a key of GROUP BY", offset);
         if (origin.Role != ColumnRole.Input)
             return;
+        if (_scope.Level.Traversed?.Columns.Any(added => added.Id == column.Column) == true)
+        {
+            TakeFirst(origin.Column);
+            return;
+        }
+
         if (origin.PrimaryKey.IsEmpty || !origin.PrimaryKey.All(_keyIds.Contains))
         {
             throw new SqlException(
@@ -113,7 +155,16 @@ internal sealed class Grouping
 
         _scope.Statement.NewView?.NoteKey(origin.PrimaryKey[0]);
 
-        // The primary key determines the column, so one more key leaves the groups as they are.
-        AddKey(column);
+        // If the primary key determines the column, one more key leaves the groups as they are.
+        if (origin.HasUniqueKey)
+            AddKey(column);
+        else
+            TakeFirst(origin.Column);
+    }
+
+    private void TakeFirst(PlanColumn column)
+    {
+        _keyIds.Add(column.Id);
+        _scope.Level.Aggregates.Add(new(column, new(FirstValue.Function, [column.Reference], column.Type), false, Filter: null, Order: []));
     }
 }

@@ -3,6 +3,10 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
+/// <summary>A key of GROUP BY. As in PostgreSQL, two equal items of the select list are two keys if GROUP BY names both.</summary>
+/// <param name="Target">The index of the item. It is the highest number if there is none, or for a plain GROUP BY.</param>
+internal readonly record struct GroupKey(Expression Value, int Target);
+
 /// <summary>
 /// The sets of keys that a GROUP BY has. ROLLUP, CUBE and GROUPING SETS give it several. The plan then repeats each row for each set, with
 /// nulls for the keys that the set lacks, and has the number of the set as one more key.
@@ -13,38 +17,39 @@ internal sealed class GroupingSets
     private const int RepeatedKeysMax = 1 << 17;
 
     private readonly TargetList _targets;
-    private readonly Dictionary<Expression, int> _positions = [];
+    private readonly Dictionary<GroupKey, int> _positions = [];
 
     // Each set has the positions of its keys.
     private readonly List<int[]> _sets;
-    private readonly HashSet<Expression> _repeatedKeys = [];
+    private readonly bool _hasSets;
     private int _writtenKeys;
 
     public GroupingSets(SelectSyntax select, TargetList targets)
     {
         _targets = targets;
+        _hasSets = select.GroupBy.Any(static item => item is KeywordCallSyntax { Keyword: "sets" or "cube" or "rollup" });
         _sets = Product(select.GroupBy.Select(SetsOf));
         if (select.HasDistinctGroupingSets)
             _sets = [.. _sets.DistinctBy(static set => string.Join(',', set.Order()))];
-
-        // PostgreSQL takes two equal items as two keys if GROUP BY has the name or the position of each.
-        if (AreSeveral && targets.Items.Select(static item => item.Value).Where(_repeatedKeys.Contains).CountBy(static key => key)
-            .Any(static count => count.Value > 1))
-            throw SqlException.Unsupported("a key that is repeated both in the select list and in the grouping sets");
     }
 
-    public List<Expression> Keys { get; } = [];
+    public List<GroupKey> Keys { get; } = [];
 
     public bool AreSeveral => _sets.Count > 1;
 
     private Scope Scope => _targets.Scope;
 
     /// <summary>Tells whether a set lacks this key.</summary>
-    public bool IsOptional(Expression key) =>
-        AreSeveral && _positions.TryGetValue(key, out var position) && !_sets.TrueForAll(set => set.Contains(position));
+    public bool IsOptional(GroupKey key) => AreSeveral && _positions[key] is var position && !_sets.TrueForAll(set => set.Contains(position));
+
+    /// <summary>Returns the key that an expression means. GROUP BY may not have it.</summary>
+    public GroupKey KeyOf(Expression value, int offset) =>
+        new(value, (_hasSets ? _targets.FindByValue(value, offset) : null) ?? int.MaxValue);
 
     /// <summary>Returns the plan of the groups, which also has the results of GROUPING.</summary>
-    public AggregateNode Apply(PlanNode plan, List<Projection> keys)
+    /// <param name="keys">The columns of the groups.</param>
+    /// <param name="origins">The key of GROUP BY for each of those columns that is computed.</param>
+    public AggregateNode Apply(PlanNode plan, List<Projection> keys, Dictionary<PlanColumn, GroupKey> origins)
     {
         var level = Scope.Level;
         if (!AreSeveral && level.GroupingCalls.Count == 0)
@@ -64,11 +69,13 @@ internal sealed class GroupingSets
         var number = Scope.AddColumn("grouping_set", SqlType.Integer);
         plan = Grouping.Expand(plan, [new(number, Scope.Resolver.Table("unnest", numbers))]);
 
-        var masked = keys.Zip(inputs, (key, input) => key.Value == key.Column.Reference ? key
-            : key with { Value = OnlyIf(Has(key.Value, number), input.Column.Reference) });
-        var calls = level.GroupingCalls.Select(call => new Projection(call.Column, MissingBits(call.Keys, number)));
+        var masked = keys.Zip(inputs, (key, input) => !origins.TryGetValue(key.Column, out var origin) ? key
+            : key with { Value = OnlyIf(Has(origin, number), input.Column.Reference) });
+        var calls = level.GroupingCalls.Select(call => new Projection(call.Column, MissingBits(call.Keys.Select(FirstWith), number)));
         var aggregates = level.Aggregates.Select(one => one with { Filter = OnlyIf(isRow.Reference, one.Filter ?? Constant.True) });
         return new(plan, [Projection.Keep(number), .. masked, .. calls], [.. aggregates]);
+
+        GroupKey FirstWith(Expression value) => Keys.Find(key => key.Value == value);
     }
 
     private static Case OnlyIf(Expression condition, Expression value) =>
@@ -110,11 +117,11 @@ internal sealed class GroupingSets
             throw new SqlException(SqlStates.TooComplex, $"GROUP BY can have {SetsMax} grouping sets with {RepeatedKeysMax} keys in all");
     }
 
-    private Expression Has(Expression key, PlanColumn number) =>
+    private Expression Has(GroupKey key, PlanColumn number) =>
         Scope.Resolver.Operator("=", MissingBits([key], number), new Constant(SqlValue.Int64(0), SqlType.Integer));
 
     // The result has a bit for each key that the set lacks. The last key has the lowest.
-    private Expression MissingBits(ImmutableArray<Expression> keys, PlanColumn number)
+    private Expression MissingBits(IEnumerable<GroupKey> keys, PlanColumn number)
     {
         var positions = keys.Select(key => _positions[key]).ToList();
         var bits = _sets.Select(set => positions.Aggregate(0, (higher, position) => (2 * higher) + (set.Contains(position) ? 0 : 1)));
@@ -143,12 +150,11 @@ internal sealed class GroupingSets
         if (syntax is RowSyntax { HasKeyword: false } row)
             return [.. row.Fields.SelectMany(Bind)];
         BindingBudget.CheckListLength(++_writtenKeys, syntax.Offset);
-        var key = _targets.BindGroupKey(syntax);
-        Scope.Budget.Measure(key, syntax.Offset);
+        var (value, target) = _targets.BindGroupKey(syntax);
+        Scope.Budget.Measure(value, syntax.Offset);
+        var key = _hasSets && target is { } named ? new(value, named) : KeyOf(value, syntax.Offset);
         if (_positions.TryAdd(key, Keys.Count))
             Keys.Add(key);
-        else
-            _repeatedKeys.Add(key);
         return [_positions[key]];
     }
 }

@@ -26,18 +26,10 @@ internal static class JoinBinder
             join, Optional(left.Relations, keepsRight), Optional(right.Relations, kind is JoinKind.Left or JoinKind.Full), scope);
         if (join.Alias is not null)
             relations = [FromBinder.Rename(null, NameResolution.VisibleColumns(relations), join.Alias)];
-        RefuseEffects(condition, join.Offset);
         PlanNode plan = right.IsLateral && !keepsRight && Reads(right.Plan, left.Plan, scope, join.Offset)
             ? new ApplyNode(kind, left.Plan, right.Plan, condition)
             : new JoinNode(kind, left.Plan, right.Plan, condition);
         return new(plan, relations, left.IsLateral || right.IsLateral, left.TableCount + right.TableCount);
-    }
-
-    // A join tests its pairs in an order of its own, and ahead of a LIMIT.
-    public static void RefuseEffects(Expression? condition, int offset)
-    {
-        if (condition?.IsStepwise() == true)
-            throw SqlException.Unsupported("a function with effects, such as an advisory lock, in the condition of a join", offset);
     }
 
     private static bool Reads(PlanNode right, PlanNode left, Scope scope, int offset)
@@ -84,7 +76,7 @@ internal static class JoinBinder
         JoinSyntax join, Relation left, Relation right, Scope scope)
     {
         var names = !join.IsNatural ? join.Using : left.Columns
-            .Where(column => !column.IsHidden && right.Find(column.Name, NameMatch.Exact).Any(other => !other.IsHidden))
+            .Where(column => column.IsPartOfRow && right.Find(column.Name, NameMatch.Exact).Any(other => other.IsPartOfRow))
             .Select(column => new Identifier(column.Name, IsQuoted: true, join.Offset));
         var used = new HashSet<NamedValue>(ReferenceEqualityComparer.Instance);
         var equalities = new List<Expression>();

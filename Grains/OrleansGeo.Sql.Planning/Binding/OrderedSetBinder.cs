@@ -3,7 +3,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>Binds an aggregate with WITHIN GROUP as a function of the sorted array of its values.</summary>
+/// <summary>Binds an aggregate with WITHIN GROUP as a function of the array of its values.</summary>
 internal static class OrderedSetBinder
 {
     public static Expression Bind(CallSyntax call, ImmutableArray<Expression> arguments, Scope scope)
@@ -11,53 +11,69 @@ internal static class OrderedSetBinder
         var function = OrderedSets.Find(call.Name) ?? throw SqlException.Unsupported($"{call.Name} with WITHIN GROUP");
         if (call.Over is not null)
             throw SqlException.Unsupported("OVER after WITHIN GROUP");
+        if (arguments.Any(argument => scope.Columns.Find(argument, scope.Level, ColumnRole.Aggregate) is not null))
+            throw new SqlException(SqlStates.GroupingError, "aggregate function calls cannot be nested");
+        return OrderedSets.IsRank(function) ? BindRank(call, function, arguments, scope) : BindOfSorted(call, function, arguments, scope);
+    }
+
+    private static Call BindOfSorted(CallSyntax call, ScalarFunction function, ImmutableArray<Expression> fractions, Scope scope)
+    {
         var value = WindowBinder.BindOrder(call.OrderBy, scope)[0].Value;
-        var isContinuous = call.Name == "percentile_cont";
 
         // The value is evaluated once for the array, and once for its order.
-        if (value.IsVolatile || arguments.Append(value).Any(one => one.Type.Element is not null))
-            throw SqlException.Unsupported($"{call.Name} with an array or a volatile value");
-        if (isContinuous && value.Type.Kind is TypeKind.Interval or TypeKind.Time)
-            throw SqlException.Unsupported($"{call.Name} of intervals");
-        var isRank = OrderedSets.IsRank(function);
-        if (isRank && (call.OrderBy.Length > 1 || arguments.Append(value).Any(one => one.Type.Collation is not null)))
-            throw SqlException.Unsupported($"{call.Name} WITHIN GROUP with several keys or with a collation");
-        if (call.OrderBy.Length > 1 || arguments.Length != (isRank ? 1 : function.Parameters.Length - 1))
-            throw Missing();
-        if (arguments is [var fraction] && scope.Columns.Find(fraction, scope.Level, ColumnRole.Aggregate) is not null)
-            throw new SqlException(SqlStates.GroupingError, "aggregate function calls cannot be nested");
-        if (isRank)
-            return BindRank(call, function, value, arguments[0], scope);
-        value = isContinuous ? AsDouble(value) : value;
-        var sorted = Collect(call, value, arguments, scope);
-        return new Call(function, [sorted, .. arguments.Select(AsDouble)], value.Type.WithOnlyDomain);
+        if (value.IsVolatile || value.Type.Element is not null)
+            throw SqlException.Unsupported($"{call.Name} of arrays or of a volatile value");
+        if (call.OrderBy.Length > 1 || fractions.Length != function.Parameters.Length - 1)
+            throw Missing(call);
+        if (call.Name == "percentile_cont")
+            value = Convert(value, value.Type.Kind is TypeKind.Interval or TypeKind.Time ? SqlType.Interval : SqlType.Double);
+        var sorted = Collect(call with { Name = "array_agg" }, [value], fractions, scope);
+        return fractions is [{ Type.Element: not null } several]
+            ? new(function, [sorted, Convert(several, SqlType.Double.ToArray())], sorted.Type)
+            : new(function, [sorted, .. fractions.Select(one => Convert(one, SqlType.Double))], value.Type.WithOnlyDomain);
 
-        SqlException Missing() => new(SqlStates.UndefinedFunction, $"function {call.Name} does not exist for these arguments");
-
-        Expression AsDouble(Expression number)
+        Expression Convert(Expression number, SqlType type)
         {
-            if (!Conversions.Exists(number.Type, SqlType.Double, CastContext.Implicit))
-                throw Missing();
-            return scope.Resolver.Cast(number, SqlType.Double, CastContext.Implicit);
+            if (!Conversions.Exists(number.Type, type, CastContext.Implicit))
+                throw Missing(call);
+            return scope.Resolver.Cast(number, type, CastContext.Implicit);
         }
     }
 
-    private static Expression Collect(CallSyntax call, Expression value, ImmutableArray<Expression> arguments, Scope scope)
+    private static Call BindRank(CallSyntax call, ScalarFunction function, ImmutableArray<Expression> row, Scope scope)
     {
-        var sorted = AggregateBinder.Bind(call with { Name = "array_agg" }, [value], scope);
-        var owner = scope.Columns[sorted.FindColumns()[0].Column].Level;
-        var columns = arguments.SelectMany(static one => one.FindColumns());
-        if (owner != scope.Level && columns.Any(column => scope.Columns[column.Column].Level.Depth > owner.Depth))
-            throw new SqlException(SqlStates.GroupingError, "an aggregate of an enclosing query cannot have an argument of an inner one");
-        return sorted;
-    }
-
-    private static Call BindRank(CallSyntax call, ScalarFunction function, Expression key, Expression sought, Scope scope)
-    {
-        var operands = scope.Resolver.Unify([key, sought], "WITHIN GROUP").Operands;
-        var sorted = Collect(call, operands[0], [sought], scope);
-        return new(function, [sorted, operands[1], Flag(call.OrderBy[0].IsDescending), Flag(call.OrderBy[0].NullsFirst)], function.Result);
+        var keys = ExpressionBinder.BindAll([.. call.OrderBy.Select(static key => key.Expression)], scope);
+        if (row.Length != keys.Length)
+            throw Missing(call);
+        var pairs = keys.Zip(row, (key, sought) => Unify(key, sought, scope)).ToList();
+        var collects = call with { Name = CollectedArguments.Function.Name, OrderBy = [], IsDistinct = call.Name == "dense_rank" };
+        var members = Collect(collects, [.. pairs.Select(static pair => pair[0])], row, scope);
+        var sought = pairs.Zip(call.OrderBy, static (pair, key) => new[] { pair[1], Flag(key.IsDescending), Flag(key.NullsFirst) });
+        return new(function, [members, .. sought.SelectMany(static arguments => arguments)], function.Result);
 
         static Constant Flag(bool isSet) => new(SqlValue.Boolean(isSet), SqlType.Boolean);
     }
+
+    // Gives both the same type and the same collation.
+    private static ImmutableArray<Expression> Unify(Expression key, Expression sought, Scope scope)
+    {
+        var (operands, type) = scope.Resolver.Unify([key, sought], "WITHIN GROUP");
+        var collation = DerivedCollation.Of([key, sought]).Collation;
+        if (collation == Collation.Undecided)
+            throw UndecidedOrder.Error("WITHIN GROUP");
+        return type.IsCollatable ? [.. operands.Select(operand => CollationRules.Collate(operand, collation))] : operands;
+    }
+
+    private static Expression Collect(CallSyntax call, ImmutableArray<Expression> values, ImmutableArray<Expression> direct, Scope scope)
+    {
+        var collected = AggregateBinder.Bind(call, values, scope);
+        var owner = scope.Columns[collected.FindColumns()[0].Column].Level;
+        var columns = direct.SelectMany(static one => one.FindColumns());
+        if (owner != scope.Level && columns.Any(column => scope.Columns[column.Column].Level.Depth > owner.Depth))
+            throw new SqlException(SqlStates.GroupingError, "an aggregate of an enclosing query cannot have an argument of an inner one");
+        return collected;
+    }
+
+    private static SqlException Missing(CallSyntax call) =>
+        new(SqlStates.UndefinedFunction, $"function {call.Name} does not exist for these arguments");
 }

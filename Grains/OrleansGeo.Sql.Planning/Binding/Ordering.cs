@@ -42,7 +42,19 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
             [.. targets.Items.Select(item => late.Contains(item.Column.Id) ? item : Projection.Keep(item.Column))]);
     }
 
-    public ImmutableArray<SortKey> SortKeysOf(ImmutableArray<PlanColumn> columns) =>
+    /// <summary>Applies LIMIT and OFFSET to the sorted rows.</summary>
+    /// <param name="columns">The column of each target.</param>
+    public PlanNode Limit(PlanNode plan, RowLimit limit, ImmutableArray<PlanColumn> columns)
+    {
+        if (limit.HasTies && Keys.IsEmpty)
+            throw new SqlException(SqlStates.SyntaxError, "WITH TIES needs ORDER BY");
+        if (limit is { HasTies: true, Count: Constant { Value.IsNull: true } })
+            throw new SqlException(SqlStates.InvalidLimit, "the count of WITH TIES must not be null");
+        return limit is { Count: null, Skip: null } ? plan
+            : new LimitNode(plan, limit.Count, limit.Skip) { Ties = limit.HasTies ? SortKeysOf(columns) : [] };
+    }
+
+    private ImmutableArray<SortKey> SortKeysOf(ImmutableArray<PlanColumn> columns) =>
         [.. Keys.Select(key => new SortKey(columns[key.Target].Reference, key.Syntax.IsDescending, key.Syntax.NullsFirst))];
 
     private PlanNode Apply(PlanNode plan, ImmutableArray<PlanColumn> columns)
@@ -74,7 +86,8 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
             throw new SqlException(
                 SqlStates.InvalidColumnReference, "for SELECT DISTINCT, ORDER BY expressions must appear in select list", offset);
         }
-        return this with { Distinct = [.. Enumerable.Range(0, targets.VisibleCount).Select(targets.MakeKnown)] };
+        var count = targets.VisibleCount - (targets.Scope.Level.Traversed?.Columns.Length ?? 0);
+        return this with { Distinct = [.. Enumerable.Range(0, count).Select(targets.MakeKnown)] };
     }
 
     private Ordering WithDistinctOn(ImmutableArray<ExpressionSyntax> keys, TargetList targets)

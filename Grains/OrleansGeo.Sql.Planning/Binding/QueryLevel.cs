@@ -57,6 +57,9 @@ internal sealed class QueryLevel(int depth)
     /// <summary>The offset at which FROM names the recursive query that this one is a part of, or null.</summary>
     public int? SelfReferenceOffset { get; set; }
 
+    /// <summary>The columns of SEARCH and CYCLE, if this is the recursive term of such a query; else null.</summary>
+    public TraversedRow? Traversed { get; set; }
+
     /// <summary>Returns the column of an equal call, so that ORDER BY can find it in the select list; or else adds the call.</summary>
     /// <param name="parts">Everything that defines the call.</param>
     /// <param name="isShared">False for a call that must run each time that it is written.</param>

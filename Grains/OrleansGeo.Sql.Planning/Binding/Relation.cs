@@ -6,11 +6,14 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>A column that a name can mean. A column of USING can be computed from both sides of its join.</summary>
 internal sealed record NamedValue(string Name, Expression Value)
 {
-    /// <summary>Whether only its name finds the column: a star, NATURAL and the columns of an alias leave it out.</summary>
+    /// <summary>Whether only its name finds the column: a star and the columns of an alias leave it out.</summary>
     public bool IsHidden { get; init; }
 
     /// <summary>Whether the whole row has the column although it is hidden.</summary>
     public bool IsInWholeRow { get; init; }
+
+    /// <summary>Whether the whole row has the column, and a natural join compares it.</summary>
+    public bool IsPartOfRow => !IsHidden || IsInWholeRow;
 
     /// <summary>See <see cref="SqlColumn.IsImplicit"/>.</summary>
     public bool IsImplicit { get; init; }

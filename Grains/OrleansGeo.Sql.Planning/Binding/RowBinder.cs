@@ -68,7 +68,7 @@ internal static class RowBinder
         if (scope.Statement.Catalog is null)
             throw SqlException.Unsupported($"the whole row of \"{relation.Name}\" in {scope.Clause.Name}", offset);
 
-        var columns = relation.Columns.RemoveAll(column => column is { IsHidden: true, IsInWholeRow: false });
+        var columns = relation.Columns.RemoveAll(column => !column.IsPartOfRow);
         var fields = columns.Select(column =>
             new RecordField((relation.Table is null ? null : column.DeclaredName) ?? column.Name, column.Value.Type));
         var row = RecordForms.Row(

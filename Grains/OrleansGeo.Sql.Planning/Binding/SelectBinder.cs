@@ -34,6 +34,11 @@ internal static class SelectBinder
         if (ordering.IsDistinctOn && scope.Level.SetFunctions.Count > 0)
             throw SqlException.Unsupported("a set-returning function in a query with DISTINCT ON", select.DistinctOn[0].Offset);
         Locking.Check(select, scope);
+
+        // As in PostgreSQL, a row that follows a cycle must not be the one that stands for its duplicates.
+        if (scope.Level is { Traversed.IsBeforeCycle: { } isBeforeCycle, WindowCalls.Count: 0 } && limit is { Count: null, Skip: null }
+            && !ordering.IsDistinctOn && (sets is { AreSeveral: false } || (sets is null && select.IsDistinct)))
+            plan = new FilterNode(plan, isBeforeCycle);
         var grouping = new Grouping(scope, sets);
         var rows = Finish(plan, grouping, having, targets, ordering, limit, locked);
         return sets is not ({ AreSeveral: true } or { Keys: [] }) && SkipsEffects(select, targets, limit)
@@ -49,7 +54,7 @@ internal static class SelectBinder
         // All expressions are lifted first, because lifting can add keys to the grouping.
         var scope = targets.Scope;
         Func<Expression, Expression> known = scope.Level.Use == QueryUse.UntypedRows ? scope.Resolver.KnownForNow : scope.Resolver.Known;
-        var values = targets.Items.Select(item => grouping.Lift(known(item.Value))).ToList();
+        var values = targets.Items.Select((item, target) => grouping.LiftItem(known(item.Value), target)).ToList();
         having = having is null ? null : grouping.Lift(having);
         var windows = WindowBinder.Lift(scope.Level, grouping);
         var setFunctions = grouping.LiftSetFunctions();
@@ -61,12 +66,9 @@ internal static class SelectBinder
         var items = Project(targets, values).AddRange(locked.Select(scan => Projection.Keep(scan.Output[^1])));
         ImmutableArray<PlanColumn> columns = [.. items.Select(item => item.Column)];
         plan = ordering.Apply(new ProjectNode(plan, items));
-        plan = locked.Aggregate(
-            plan, (input, scan) => new LockNode(input, scan.Table, scan.Output[^1].Reference, scan.Locking, scan.Strength));
-        if (limit.HasTies)
-            plan = TiedRows.Limit(plan, ordering.SortKeysOf(columns), limit, values, scope);
-        else if (limit is not { Count: null, Skip: null })
-            plan = new LimitNode(plan, limit.Count, limit.Skip);
+        foreach (var scan in locked)
+            plan = new LockNode(plan, scan.Table, scan.Output[^1].Reference, scan.Locking, scan.Strength) { IsBelowTies = limit.HasTies };
+        plan = ordering.Limit(plan, limit, columns);
         var visible = columns[..targets.VisibleCount];
         if (visible.Length < columns.Length)
             plan = new ProjectNode(plan, [.. visible.Select(Projection.Keep)]);

@@ -64,18 +64,19 @@ internal sealed class TargetList
     }
 
     /// <summary>Binds a key of GROUP BY. Unlike in ORDER BY, a column of FROM wins against the name of an item.</summary>
-    public Expression BindGroupKey(ExpressionSyntax key)
+    /// <returns>The key, and the index of the item if the key is its name or position.</returns>
+    public (Expression Value, int? Target) BindGroupKey(ExpressionSyntax key)
     {
         var isInput = key is ColumnSyntax { Qualifier.IsEmpty: true } column && NameResolution.IsLocalColumn(column.Name, Scope);
         if (isInput || FindByNameOrPosition(key, Clause.GroupBy) is not { } index)
-            return Scope.Resolver.Known(ExpressionBinder.BindSortValue(key, Scope with { Clause = Clause.GroupBy }));
+            return (Scope.Resolver.Known(ExpressionBinder.BindSortValue(key, Scope with { Clause = Clause.GroupBy })), null);
         var value = _items[MakeKnown(index)].Value;
         Scope.Budget.Measure(value, key.Offset);
         if (Scope.Columns.Find(value, Scope.Level, ColumnRole.Aggregate) is { } aggregate)
             throw AggregateBinder.NotAllowed(Clause.GroupBy, Scope.Columns.OffsetOf(aggregate));
         if (Scope.Columns.Find(value, Scope.Level, ColumnRole.Window) is { } window)
             throw WindowBinder.NotAllowed(Clause.GroupBy, Scope.Columns.OffsetOf(window));
-        return value;
+        return (value, index);
     }
 
     /// <summary>Prepares an item that is a key: it gets the type text if it is a literal without a type.</summary>
@@ -91,9 +92,10 @@ internal sealed class TargetList
         return index;
     }
 
-    // The hash of an expression costs its size, so each is measured first.
-    private int? FindByValue(Expression value, int offset)
+    /// <summary>Returns the index of the first item with a value, or null.</summary>
+    public int? FindByValue(Expression value, int offset)
     {
+        // The hash of an expression costs its size, so each is measured first.
         for (; _indexed < Count; _indexed++)
         {
             Scope.Budget.Measure(_items[_indexed].Value, offset);

@@ -3,6 +3,11 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
+/// <summary>The columns that SEARCH and CYCLE add to the row that a recursive term reads.</summary>
+/// <param name="Columns">The last items of the select list. DISTINCT and GROUP BY ignore them, and keep those of the first row.</param>
+/// <param name="IsBeforeCycle">The condition under which the recursion continues from the row; null without CYCLE.</param>
+internal sealed record TraversedRow(ImmutableArray<PlanColumn> Columns, Expression? IsBeforeCycle);
+
 /// <summary>
 /// Adds the columns of SEARCH and CYCLE to both terms of a recursive query. The recursive term returns them as its source row has them,
 /// and a projection above it computes their new values.
@@ -55,13 +60,15 @@ internal sealed class Traversal(CommonTableSyntax syntax)
             throw SqlException.Unsupported("SEARCH or CYCLE with a set operation as the non-recursive term", union.Offset);
         if (union.Operands[1] is not SelectSyntax step)
             throw new SqlException(SqlStates.SyntaxError, "with SEARCH or CYCLE, the recursive term must be a SELECT", union.Offset);
-        if (step is not { IsDistinct: false, DistinctOn.IsEmpty: true, GroupBy.IsEmpty: true })
-            throw SqlException.Unsupported("SEARCH or CYCLE with DISTINCT or GROUP BY in the recursive term", step.Offset);
         if (step.With?.Tables.Any(table => table.Name.Text == syntax.Name.Text) == true || FindAlias(step.From) is not { } alias)
-            throw SqlException.Unsupported("SEARCH or CYCLE with the query in a subquery, or in a named or natural join,", step.Offset);
+            throw SqlException.Unsupported("SEARCH or CYCLE with the query in a subquery or in a join with an alias", step.Offset);
         var items = Added.Select(name => new SelectItemSyntax(new ColumnSyntax([alias], name, name.Offset), null));
         return step with { Items = step.Items.AddRange(items) };
     }
+
+    /// <summary>Returns the added columns among those that the recursive term reads or returns.</summary>
+    public TraversedRow AddedIn(ImmutableArray<PlanColumn> columns, Scope scope) =>
+        new(columns[^Added.Length..], syntax.Cycle is null ? null : scope.Resolver.Operator("<>", columns[^2].Reference, _marks[0]));
 
     /// <summary>Returns the rows of that term with the new values, and without those that follow a cycle.</summary>
     /// <param name="names">The columns of the non-recursive term, which name the fields of the new values.</param>
@@ -76,10 +83,10 @@ internal sealed class Traversal(CommonTableSyntax syntax)
                 : RowOf(rows, _searchKeys, depth: resolver.Operator("+", RecordForms.Field(sequence, 0), Constant.Number("1"))));
         }
 
-        if (syntax.Cycle is not null)
+        if (AddedIn(step.Columns, scope).IsBeforeCycle is { } isBeforeCycle)
         {
-            var (mark, path, key) = (step.Columns[^2].Reference, step.Columns[^1].Reference, RowOf(rows, _cycleKeys));
-            plan = new FilterNode(plan, resolver.Operator("<>", mark, _marks[0]));
+            var (path, key) = (step.Columns[^1].Reference, RowOf(rows, _cycleKeys));
+            plan = new FilterNode(plan, isBeforeCycle);
             var isOnPath = resolver.Quantified("=", key, path, isAll: false);
             values.AddRange([resolver.Case(null, [new CaseBranch(isOnPath, _marks[0])], _marks[1]), Append(path, key)]);
         }
@@ -125,7 +132,7 @@ internal sealed class Traversal(CommonTableSyntax syntax)
     private Identifier? FindAlias(FromSyntax? from) => from switch
     {
         TableSyntax { Schema: null } table when table.Name.Text == syntax.Name.Text => table.Alias?.Name ?? table.Name,
-        JoinSyntax { Alias: null, IsNatural: false } join => FindAlias(join.Right) ?? FindAlias(join.Left),
+        JoinSyntax { Alias: null } join => FindAlias(join.Right) ?? FindAlias(join.Left),
         _ => null,
     };
 }

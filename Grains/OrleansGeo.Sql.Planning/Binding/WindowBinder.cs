@@ -55,15 +55,17 @@ internal static class WindowBinder
     /// <summary>Returns a node for each window, in terms of the groups. The caller gives them their inputs.</summary>
     public static List<WindowNode> Lift(QueryLevel level, Grouping grouping)
     {
-        ImmutableArray<Expression> LiftAll(ImmutableArray<Expression> values) => [.. values.Select(grouping.Lift)];
-        WindowColumn LiftCall(WindowColumn call) =>
-            call with { Arguments = LiftAll(call.Arguments), Filter = call.Filter is null ? null : grouping.Lift(call.Filter) };
+        WindowColumn LiftCall(WindowColumn call) => call with
+        {
+            Arguments = [.. call.Arguments.Select(grouping.Lift)],
+            Filter = call.Filter is null ? null : grouping.Lift(call.Filter),
+        };
         return
         [
             .. level.WindowCalls.GroupBy(pair => pair.Window, pair => pair.Call).Select(calls => new WindowNode(
                 ValuesNode.OneRow,
-                LiftAll(calls.Key.Partition),
-                [.. calls.Key.Order.Select(key => key with { Value = grouping.Lift(key.Value) })],
+                [.. calls.Key.Partition.Select(grouping.LiftKey)],
+                [.. calls.Key.Order.Select(key => key with { Value = grouping.LiftKey(key.Value) })],
                 [.. calls.Select(LiftCall)])),
         ];
     }

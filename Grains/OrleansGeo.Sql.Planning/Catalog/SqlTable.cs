@@ -143,6 +143,12 @@ internal sealed record SqlTable(
     /// <summary>Another such position. Its value is a bytea that identifies the stored row.</summary>
     public int RowHandle => Columns.Length + 1;
 
+    /// <summary>Returns the positions of the columns of a primary key that is one of the <see cref="ConflictKeys"/>; else null.</summary>
+    public ImmutableArray<int>? FindLoosePrimaryKey() =>
+        AddedPrimaryKey is null && ConflictKeys.LastOrDefault(key => key.Name == PrimaryKeyName) is { } found
+            ? [.. found.Columns.Select(static part => part.Column)]
+            : null;
+
     /// <summary>Returns the columns of an index, or of the primary key for null.</summary>
     public ImmutableArray<SqlIndexColumn> KeyOf(SqlIndex? index) =>
         index?.Columns ?? [.. PrimaryKey.Select(column => new SqlIndexColumn(column))];

@@ -112,7 +112,8 @@ internal sealed class PlanPrinter
         SortNode sort => [
             .. List("Order by", sort.Keys.Select(_text.Print)),
             .. List("Already sorted by", sort.Keys[..sort.Presorted].Select(_text.Print))],
-        LimitNode limit => [.. Optional("Count", limit.Count), .. Optional("Offset", limit.Offset)],
+        LimitNode limit =>
+            [.. Optional("Count", limit.Count), .. Optional("Offset", limit.Offset), .. List("Ties by", limit.Ties.Select(_text.Print))],
         DistinctNode distinct => List("On", distinct.Keys.Select(_text.Print)),
         JoinNode join => Optional("On", join.Condition),
         LookupJoinNode join => Optional("On", join.Condition),

@@ -34,6 +34,13 @@ internal sealed class JoinStep
             return;
         }
 
+        // A look-up join tests the pairs of many left rows before it returns the first.
+        if (conjuncts.Exists(Effects.IsStepwise))
+        {
+            _lookup = FindRun(left, isOneRow);
+            return;
+        }
+
         // The ranges of several left rows may overlap, so bounds come last.
         _lookup = FindSpans(left, acceptsBounds: isOneRow) is { } spans ? FindUnion(left, isOneRow, spans) ?? spans
             : FindRun(left, isOneRow) ?? (isOneRow ? null : FindSpans(left, acceptsBounds: true));
@@ -52,7 +59,7 @@ internal sealed class JoinStep
         PlanTraversal.CheckStack();
         return node.AsTable() is var (scan, conjuncts) ? new AccessPaths(scan, conjuncts).HasOneRow
             : node is ValuesNode { Rows.Length: <= 1 } or AggregateNode { Keys.IsEmpty: true }
-                    or LimitNode { Count: Constant { Value: { IsNull: false, AsInt64: 1 } } }
+                    or LimitNode { Count: Constant { Value: { IsNull: false, AsInt64: 1 } }, Ties.IsEmpty: true }
                 || (node is UnaryNode unary && HasOneRow(unary.Input));
     }
 

@@ -23,6 +23,7 @@ internal static class LimitPushdown
     /// <summary>Returns the rows that a limit takes from its input, or null. A sum of parameters could overflow.</summary>
     public static Expression? RowsOf(LimitNode limit) => (limit.Count, limit.Offset) switch
     {
+        _ when !limit.Ties.IsEmpty => null,
         (Constant { Value.IsNull: false } or Parameter or Cast { Operand: Parameter }, null) => limit.Count,
         (Constant { Value: { IsNull: false, AsInt64: >= 0 and var count } }, Constant { Value: { IsNull: false, AsInt64: var offset } })
             when offset >= 0 && offset <= long.MaxValue - count => NumberOf(count + offset),

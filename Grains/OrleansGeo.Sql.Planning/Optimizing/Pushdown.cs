@@ -77,6 +77,7 @@ internal sealed class Pushdown
             {
                 AggregateNode { InputOrder.IsEmpty: true } aggregate when Below(aggregate.Input) is { } rows =>
                     (rows, rows.Aggregate(aggregate)),
+                LimitNode { Ties.IsEmpty: false } => default,
                 LimitNode { Count: not null } limit when Unprojected(limit.Input) is SortNode sort && Below(sort.Input) is { } rows =>
                     (rows, rows.Top(limit, sort)),
                 LimitNode { Count: not null } limit when Below(limit.Input) is { _filtered.HasWholeFilter: true } rows =>

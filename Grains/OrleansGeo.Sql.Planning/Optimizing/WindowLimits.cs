@@ -1,4 +1,3 @@
-using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -60,7 +59,7 @@ internal static class WindowLimits
             Left: ColumnRef column,
             Right: { Type.IsInteger: true } last,
         }
-        && (last is Constant { Value.IsNull: false } or Parameter or Cast { Operand: Parameter } || TiedRows.IsLastRank(last))
+        && last is Constant { Value.IsNull: false } or Parameter or Cast { Operand: Parameter }
         && NumberingOf(column, window) is { } kind
             ? new(kind, last)
             : null;

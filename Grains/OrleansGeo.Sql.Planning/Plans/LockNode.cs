@@ -9,6 +9,9 @@ namespace OrleansGeo.Sql.Planning.Plans;
 internal sealed record LockNode(PlanNode Input, SqlTable Table, Expression Row, RowLocking Locking, LockStrength Strength)
     : UnaryNode(Input)
 {
+    /// <summary>True below WITH TIES. Only each further row shows whether the query needs one more.</summary>
+    public bool IsBelowTies { get; init; }
+
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         this with { Input = input(Input), Row = expression(Row) };
 }

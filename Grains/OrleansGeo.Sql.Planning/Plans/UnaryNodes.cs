@@ -67,12 +67,15 @@ internal sealed record SortNode(PlanNode Input, ImmutableArray<SortKey> Keys) : 
 /// <summary>Both numbers are bigint, and do not depend on the input. Null, or a null value, means that the clause is absent.</summary>
 internal sealed record LimitNode(PlanNode Input, Expression? Count, Expression? Offset) : UnaryNode(Input)
 {
+    /// <summary>For WITH TIES, the order of the input. The rows that are equal to the last one in this order are returned too.</summary>
+    public ImmutableArray<SortKey> Ties { get; init; } = [];
+
     /// <summary>Returns the first rows of a plan in an order, which may be empty.</summary>
     public static LimitNode Of(PlanNode input, Expression rows, ImmutableArray<SortKey> order) =>
         new(order.IsEmpty ? input : new SortNode(input, order), rows, Offset: null);
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
-        new LimitNode(input(Input), MapOptional(Count, expression), MapOptional(Offset, expression));
+        new LimitNode(input(Input), MapOptional(Count, expression), MapOptional(Offset, expression)) { Ties = MapKeys(Ties, expression) };
 }
 
 /// <summary>Keeps the first row of each key. DISTINCT has all columns as keys; DISTINCT ON stands above the sort.</summary>

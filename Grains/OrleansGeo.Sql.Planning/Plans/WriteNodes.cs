@@ -52,7 +52,7 @@ internal sealed record InsertNode(PlanNode Input, SqlTable Table, ImmutableArray
     /// <summary>The unique keys of ON CONFLICT. A row whose value of one of them exists is not inserted.</summary>
     public ImmutableArray<Arbiter> Arbiters { get; init; } = [];
 
-    /// <summary>DO UPDATE, which has exactly one arbiter; or null.</summary>
+    /// <summary>DO UPDATE, or null.</summary>
     public ConflictUpdate? OnConflict { get; init; }
 
     public override ImmutableArray<PlanColumn> Columns => OnConflict is null ? Input.Columns : Input.Columns.Add(OnConflict.IsUpdated);
@@ -70,6 +70,20 @@ internal sealed record InsertNode(PlanNode Input, SqlTable Table, ImmutableArray
 /// <summary>A unique key on which ON CONFLICT looks for conflicts.</summary>
 /// <param name="Row">The handle of the stored row that has the key of the proposed row, or a null value.</param>
 internal sealed record Arbiter(SqlIndex Key, Expression Row);
+
+/// <summary>Tells if a handle is that of a stored row which the statement has not changed so far.</summary>
+/// <param name="Arguments">The handle, or a null value.</param>
+internal sealed record UnchangedRow(SqlTable Table, ImmutableArray<Expression> Arguments) : WaitingCall(Arguments, SqlType.Boolean)
+{
+    // The earlier rows must be written first.
+    public override bool HasEffects => true;
+
+    public bool Equals(UnchangedRow? other) => other is not null && HasSameChildren(other);
+
+    public override int GetHashCode() => HashOfChildren();
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => throw SqlException.Unsupported("ON CONFLICT in this place");
+}
 
 /// <summary>The DO UPDATE of ON CONFLICT.</summary>
 /// <param name="Condition">True if there is a stored row, and it passes WHERE.</param>

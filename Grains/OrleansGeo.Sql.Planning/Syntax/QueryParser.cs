@@ -147,6 +147,8 @@ internal static class QueryParser
             RefuseSecond("LIMIT", isPresent: query.Limit is not null, limit.Offset);
             query = query with { Limit = limit };
         }
+        if (query.Limit is WithTiesSyntax ties && query.Locks.Any(static one => one.Locking == RowLocking.SkipLocked))
+            throw new SqlException(SqlStates.SyntaxError, "SKIP LOCKED and WITH TIES options cannot be used together", ties.Offset);
         return query;
     }
 

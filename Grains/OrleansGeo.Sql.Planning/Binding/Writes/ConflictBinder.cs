@@ -27,10 +27,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
 
         if (syntax is { Keys.IsEmpty: true, Constraint: null })
             throw new SqlException(SqlStates.SyntaxError, "ON CONFLICT DO UPDATE requires columns or a constraint", syntax.Offset);
-        if (FindKeys(syntax) is not [var arbiter])
-            throw SqlException.Unsupported("ON CONFLICT DO UPDATE that matches several different unique indexes", syntax.Offset);
-
-        var stored = Join(arbiter);
+        var (keys, stored) = JoinAll(FindKeys(syntax));
         var excluded = target.Show(target.Expose(insert.Values, "excluded"));
         var scope = target.Scope with { Relations = [target.Show(target.Expose(stored)), excluded] };
 
@@ -44,7 +41,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
 
         // It locks rows that it does not write, so the commit alone would not wait for their holders.
         target.Scope.Statement.LocksRows |= where is not null;
-        return BindUpdate(arbiter, stored, where, assignments => assignments.Bind(syntax.Assignments, scope));
+        return BindUpdate(keys, stored, where, assignments => assignments.Bind(syntax.Assignments, scope));
     }
 
     /// <summary>Binds UPSERT, which assigns the listed columns to the row with the same primary key.</summary>
@@ -58,10 +55,12 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
             .Where(column => table.Columns[column].Default is not (ColumnDefault.Computed or ColumnDefault.Sequence { IsAlways: true }))
             .DefaultIfEmpty(columns[0]);
         var key = target.UniqueKeys.First(one => one.Predicate is null && one.Columns.Select(part => part.Column).SequenceEqual(columns));
-        return BindUpdate(key, Join(key), where: null, assignments => assignments.Copy(assigned, insert.Values));
+        var (keys, stored) = JoinAll([key]);
+        return BindUpdate(keys, stored, where: null, assignments => assignments.Copy(assigned, insert.Values));
     }
 
-    private BoundFrom BindUpdate(SqlIndex key, StoredRow stored, Expression? where, Func<AssignmentBinder, BoundUpdate> assign)
+    private BoundFrom BindUpdate(
+        ImmutableArray<Arbiter> arbiters, StoredRow stored, Expression? where, Func<AssignmentBinder, BoundUpdate> assign)
     {
         Expression exists = new Not(new IsNull(stored.Handle));
         var condition = _plan.Add([new("updates", where is null ? exists : WritePlan.Choose(exists, where, Constant.False))])[0];
@@ -71,7 +70,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
         _plan.Root = insert with
         {
             Input = _plan.Root,
-            Arbiters = [new(key, stored.Handle)],
+            Arbiters = arbiters,
             OnConflict = onConflict,
             Triggered = insert.Triggered.AddRange(ofUpdate.Triggered),
         };
@@ -84,6 +83,26 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
     // No stored row has a new random value.
     private Expression FindStored(SqlIndex key) =>
         key.Columns.Any(part => insert.RandomColumns.Contains(part.Column)) ? new Constant(default, SqlType.Bytea) : Join(key).Handle;
+
+    // Also returns the row to update. As in PostgreSQL, that is the row of the first key that has a conflict.
+    private (ImmutableArray<Arbiter> Arbiters, StoredRow Row) JoinAll(List<SqlIndex> keys)
+    {
+        var rows = keys.ConvertAll(Join);
+        ImmutableArray<Arbiter> arbiters = [.. keys.Zip(rows, static (key, row) => new Arbiter(key, row.Handle))];
+        if (rows is [var only])
+            return (arbiters, only);
+
+        var conflicts = _plan.Add(rows.Select(row => new NamedValue("conflicts", new UnchangedRow(target.Table, [row.Handle]))));
+        var values = _plan.AddRow(rows[0].Values.Select((_, column) => Choose(row => row.Values[column])));
+        var ids = _plan.Add([new(RowVersion.ColumnName, Choose(static row => row.Version)), new("row", Choose(static row => row.Handle))]);
+        return (arbiters, new(_plan.Root, values, ids[0], ids[1]));
+
+        Expression Choose(Func<StoredRow, Expression> valueIn)
+        {
+            var branches = conflicts.Zip(rows, (conflict, row) => new CaseBranch(conflict, valueIn(row))).ToImmutableArray();
+            return new Case(null, branches, new Constant(default, branches[0].Then.Type), branches[0].Then.Type);
+        }
+    }
 
     private StoredRow Join(SqlIndex key)
     {
@@ -140,19 +159,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
                 SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset);
         }
 
-        return WithoutCovered(found);
-    }
-
-    private static List<SqlIndex> WithoutCovered(List<SqlIndex> keys)
-    {
-        var kept = new List<SqlIndex>();
-        foreach (var key in keys.Where(key => !kept.Exists(other => Covers(other, key))))
-        {
-            kept.RemoveAll(other => Covers(key, other));
-            kept.Add(key);
-        }
-
-        return kept;
+        return found.Find(key => found.TrueForAll(other => Covers(key, other))) is { } widest ? [widest] : found;
     }
 
     // Tells if a key finds all conflicts of another one with the same parts.

@@ -24,7 +24,6 @@ internal sealed class MergeJoin
         Source = source.Relations;
         var both = JoinBinder.Concatenate(Source, [target.Expose(Stored)], syntax.Source.Offset);
         var on = ExpressionBinder.BindCondition(syntax.On, scope with { Relations = both, Clause = Clause.On }, "ON");
-        JoinBinder.RefuseEffects(on, syntax.On.Offset);
         if (!writing.Any(clause => clause.Match == MergeMatch.OnlyTarget))
         {
             Plan = new JoinNode(_keepsSource ? JoinKind.Left : JoinKind.Inner, source.Plan, Stored.Scan, on);
