@@ -69,7 +69,7 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [StoredSince(3)]
     internal long? UsedSequence { get; init; }
 
-    /// <summary>The id of the sequence that is dropped with the column, or null.</summary>
+    /// <summary>The id of the first sequence that is dropped with the column, or null.</summary>
     [StoredSince(3)]
     internal long? OwnedSequence { get; init; }
 
@@ -81,7 +81,7 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [StoredSince(3)]
     internal string? GeneratedAs { get; init; }
 
-    /// <summary>The type of SQL that ALTER SEQUENCE has given to the sequence of a serial; null while it has that of the column.</summary>
+    /// <summary>The type of SQL that ALTER SEQUENCE has given to its sequence; null while that has the type of the column.</summary>
     [StoredSince(3)]
     internal string? SequenceType { get; init; }
 
@@ -91,6 +91,26 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// </summary>
     [StoredSince(4)]
     internal ExpressionTree? Tree { get; init; }
+
+    /// <summary>
+    /// The limits of an identity; null if they follow from its type and start. The least and the greatest long stand for those of the type.
+    /// </summary>
+    [StoredSince(4)]
+    internal SequenceLimits? IdentityLimits { get; init; }
+
+    /// <summary>The comment on the sequence of an identity, or null.</summary>
+    [StoredSince(4)]
+    internal string? SequenceComment { get; init; }
+
+    /// <summary>The sequences that it owns besides <see cref="OwnedSequence"/>, or null.</summary>
+    [StoredSince(4)]
+    internal SequenceIds? OtherSequences { get; init; }
+
+    /// <summary>The ids of all sequences that are dropped with the column.</summary>
+    internal ImmutableArray<long> OwnedSequences => OwnedSequence is { } first ? [first, .. OtherSequences?.Items ?? []] : [];
+
+    /// <summary>The id of the sequence that it both owns and has as its default, such as a detached serial; or null.</summary>
+    internal long? OwnDefaultSequence => UsedSequence is { } used && OwnedSequences.Contains(used) ? used : null;
 
     /// <summary>The form in which values for the column are read from a text.</summary>
     internal ValueForm Form => ValueForms.Of(SqlType);
@@ -102,6 +122,13 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     internal bool HasRandomUuid => Type == DatumType.Uuid && DefaultFunction == RandomUuid;
 
     internal const string RandomUuid = "gen_random_uuid()";
+
+    /// <summary>Returns the column with other <see cref="OwnedSequences"/>.</summary>
+    internal ColumnSpec Owning(ImmutableArray<long> sequences) => this with
+    {
+        OwnedSequence = sequences.IsEmpty ? null : sequences[0],
+        OtherSequences = sequences.Length > 1 ? new(sequences[1..]) : null,
+    };
 }
 
 /// <summary>The definition of a table.</summary>

@@ -1,6 +1,6 @@
 namespace OrleansGeo;
 
-/// <summary>The values that a sequence of CREATE SEQUENCE can have.</summary>
+/// <summary>The values that a sequence can have.</summary>
 /// <param name="Min">The least value.</param>
 /// <param name="Max">The greatest value.</param>
 /// <param name="Cycles">Whether it continues at one limit after it has passed the other.</param>
@@ -28,4 +28,12 @@ internal sealed record SequenceLimits(long Min, long Max, bool Cycles)
 
     // A division of decimals rounds its last digit.
     private static decimal Quotient(decimal dividend, decimal divisor) => (dividend - (dividend % divisor)) / divisor;
+}
+
+/// <summary>The ids of some sequences. Unlike an array, it is equal to another list with the same ids.</summary>
+internal sealed record SequenceIds(ImmutableArray<long> Items)
+{
+    public bool Equals(SequenceIds? other) => other is not null && Items.SequenceEqual(other.Items);
+
+    public override int GetHashCode() => Items.Length;
 }

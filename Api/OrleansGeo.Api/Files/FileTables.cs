@@ -31,7 +31,7 @@ internal static class FileTables
             FormerNames = table.HistoryOf(position)?.FormerNames ?? [],
             Declared = column.SqlType is { } declared ? DeclaredType.Parse(declared) : null,
             SequenceIncrement = column.Sequence?.Increment ?? 0,
-            MayOwnSequence = column.OwnedSequence is { } owned && column.UsedSequence == owned,
+            MayOwnSequence = column.OwnDefaultSequence is not null,
         };
     }
 }

@@ -59,11 +59,13 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
 
     private long First => table.Spec.Columns[position].SequenceRestart ?? Sequence.Start;
 
-    private SequenceLimits? Limits => table.Spec.Columns[position].SequenceLimits;
+    private SequenceLimits? Limits { get; } = GivenLimitsOf(table.Spec.Columns[position]);
+
+    private bool IsOfColumn => table.Spec.Columns[position].SequenceLimits is null;
 
     private string Column => table.Spec.Columns[position].Name;
 
-    private string Label => Limits is null ? $"of {Column}" : table.Spec.Name;
+    private string Label => IsOfColumn ? $"of {Column}" : table.Spec.Name;
 
     /// <summary>Returns the greatest value of a type of whole numbers.</summary>
     public static long MaxOf(SqlType type) =>
@@ -72,19 +74,19 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
     /// <summary>Returns the type of the sequence of a column.</summary>
     public static SqlType TypeOf(ColumnSpec column) => OwnTypeOf(column) ?? RowLayout.TypeOf(column).Sql;
 
-    /// <summary>Returns the least and the greatest value to which the sequence of a column can be set.</summary>
-    public static (long Min, long Max) BoundsOf(ColumnSpec column)
+    /// <summary>Returns the values to which the sequence of a column can be set.</summary>
+    public static SequenceLimits LimitsOf(ColumnSpec column)
     {
         var (sequence, max) = (column.Sequence!, MaxOf(TypeOf(column)));
-        return column.SequenceLimits is { } limits ? (limits.Min, limits.Max)
-            : sequence.Increment > 0 ? (Math.Min(1, sequence.Start), max)
-            : (~max, Math.Max(-1, sequence.Start));
+        return GivenLimitsOf(column) ?? (sequence.Increment > 0
+            ? new(Math.Min(1, sequence.Start), max, Cycles: false)
+            : new(~max, Math.Max(-1, sequence.Start), Cycles: false));
     }
 
     /// <summary>Returns the error for a value that the sequence cannot be set to; null for other values.</summary>
     public GeoError? CheckBounds(long value)
     {
-        var (min, max) = BoundsOf(table.Spec.Columns[position]);
+        var (min, max, _) = LimitsOf(table.Spec.Columns[position]);
         return value >= min && value <= max ? null : new GeoError(
             GeoErrorKind.Unprocessable, "out-of-range",
             FormattableString.Invariant($"{value} is out of the bounds of the sequence {Label}, which are {min} and {max}"), Column)
@@ -197,7 +199,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
     /// <summary>Sets the next value. With <paramref name="onlyIfUnused"/>, a counter that exists stays as it is.</summary>
     public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false, bool isUncalled = false)
     {
-        var end = await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, RowOf(next, isUncalled));
+        var end = await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, Encode(next, isUncalled));
         return end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { Reason: RefusalReason.Exists } ? null : ErrorOf(end);
     }
 
@@ -216,7 +218,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
             {
                 IsUncalled = !uncalled.IsNull && uncalled.AsDecimal() == next.AsDecimal(),
             }, null)
-            : (new(First, HlcTimestamp.Zero, NodeId.None) { IsUncalled = Limits is not null }, null);
+            : (new(First, HlcTimestamp.Zero, NodeId.None) { IsUncalled = !IsOfColumn }, null);
     }
 
     /// <summary>Returns last_value and is_called. It ends the reservation of its values.</summary>
@@ -228,18 +230,29 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
             return ((long)stored.Next, false, error);
         }
 
-        // Released builds and rewrites of rows do not record that the sequence of a column was set to begin at its first value.
+        // Released builds do not record that the sequence of a column was set to begin at its first value.
         var next = await core.Reservations.TakeBackAsync(scope, Key, stored);
-        var (last, isCalled) = LastBefore(next, Limits is null ? First : null);
+        var (last, isCalled) = LastBefore(next, IsOfColumn ? First : null);
         return (last, isCalled, null);
     }
 
     /// <summary>Returns the same for the pending write of a transaction that has restarted the sequence.</summary>
-    public (long Last, bool IsCalled) LastOfRestarted(byte[] row) => LastBefore(Decode(row), Sequence.Start);
+    public (long Last, bool IsCalled) LastOfRestarted(byte[] row) =>
+        IsUncalledIn(row) ? ((long)Decode(row), false) : LastBefore(Decode(row), Sequence.Start);
 
-    public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
+    public static byte[] Encode(decimal next, bool isUncalled = false) =>
+        !isUncalled ? RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))])
+        : RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next)), new ColumnValue(UncalledId, Datum.FromDecimal(next))]);
 
     public static decimal Decode(byte[] row) => RowCodec.Decode(row)[0].Value.AsDecimal();
+
+    /// <summary>Returns the second argument of <see cref="Encode"/>.</summary>
+    public static bool IsUncalledIn(byte[] row) => !RowCodec.DecodeColumns(row, [UncalledId])[0].IsNull;
+
+    private static SequenceLimits? GivenLimitsOf(ColumnSpec column) =>
+        column.IdentityLimits is { } own && MaxOf(TypeOf(column)) is var max
+            ? new(Math.Max(own.Min, ~max), Math.Min(own.Max, max), own.Cycles)
+            : column.SequenceLimits;
 
     private static SqlType? OwnTypeOf(ColumnSpec column) => column.SequenceType is { } name ? SqlType.Named(name) : null;
 
@@ -250,14 +263,10 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
     // The first value is null if the counter is known to have handed out a value.
     private (long Last, bool IsCalled) LastBefore(decimal next, long? first)
     {
-        var (last, (min, max)) = (next - Sequence.Increment, BoundsOf(table.Spec.Columns[position]));
+        var (last, (min, max, _)) = (next - Sequence.Increment, LimitsOf(table.Spec.Columns[position]));
         return first is not null && (next == first || (Sequence.Increment > 0 ? last < min : last > max)) ? ((long)next, false)
             : (Limits is null ? (long)Math.Clamp(last, min, max) : ValueAt(last), true);
     }
-
-    private byte[] RowOf(decimal next, bool isUncalled) =>
-        !isUncalled ? Encode(next)
-        : RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next)), new ColumnValue(UncalledId, Datum.FromDecimal(next))]);
 
     // Returns true if the counter has reached the value after the skipped ones. It may have fallen since it was read.
     private async Task<(bool HasPassed, GeoError? Error)> SkipAsync(

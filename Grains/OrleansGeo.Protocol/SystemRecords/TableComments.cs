@@ -15,6 +15,9 @@ internal enum CommentTarget
 
     /// <summary>The stored key as a constraint.</summary>
     Key,
+
+    /// <summary>The sequence of an identity. The name is that of its column.</summary>
+    Sequence,
 }
 
 /// <summary>A comment of SQL.</summary>
@@ -39,6 +42,8 @@ internal static class TableComments
         new(CommentTarget.KeyIndex, "", table.KeyIndexComment),
         new(CommentTarget.Key, "", table.KeyComment),
         .. table.Columns.Select(static one => new TableComment(CommentTarget.Column, one.Name, one.Comment)),
+        .. table.Columns.Where(static one => one.Sequence is not null)
+            .Select(static one => new TableComment(CommentTarget.Sequence, one.Name, one.SequenceComment)),
         .. table.Indexes.Select(static one => new TableComment(CommentTarget.Index, one.Name, one.Comment)),
         .. table.Indexes.Where(static one => one.Role != IndexRole.Index)
             .Select(static one => new TableComment(CommentTarget.Constraint, one.Name, one.ConstraintComment)),
@@ -55,7 +60,7 @@ internal static class TableComments
             Comment = Next(CommentTarget.Table, "", table.Comment),
             KeyIndexComment = Next(CommentTarget.KeyIndex, "", table.KeyIndexComment),
             KeyComment = Next(CommentTarget.Key, "", table.KeyComment),
-            Columns = [.. table.Columns.Select(one => one with { Comment = Next(CommentTarget.Column, one.Name, one.Comment) })],
+            Columns = [.. table.Columns.Select(OfColumn)],
             Indexes = [.. table.Indexes.Select(OfIndex)],
             Checks = [.. table.Checks.Select(one => one with { Comment = Next(CommentTarget.Constraint, one.Name, one.Comment) })],
             ForeignKeys =
@@ -63,6 +68,12 @@ internal static class TableComments
         };
 
         string? Next(CommentTarget target, string name, string? text) => texts[(target, name)].LastOrDefault(text);
+
+        ColumnSpec OfColumn(ColumnSpec column) => column with
+        {
+            Comment = Next(CommentTarget.Column, column.Name, column.Comment),
+            SequenceComment = Next(CommentTarget.Sequence, column.Name, column.SequenceComment),
+        };
 
         IndexSpec OfIndex(IndexSpec index) => index with
         {

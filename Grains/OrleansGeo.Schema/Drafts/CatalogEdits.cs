@@ -322,9 +322,9 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         }
 
         var (tables, error) = SequenceEdits.Apply(View, sequence, change);
-        if ((error ??= WriteAll(tables)) is null && change is SequenceChange.SetOptions { Counter.SequenceRestart: null })
+        if ((error ??= WriteAll(tables)) is null && change is SequenceChange.SetOptions { Counter.SequenceRestart: null } set)
         {
-            Work.Add(new RowWork.ContinueCounter(Changed[sequence.Id], sequence));
+            Work.Add(new RowWork.ContinueCounter(Changed[sequence.Id], sequence, sequence.IndexOf(set.Planned.Name)));
         }
 
         return error;

@@ -19,7 +19,7 @@ internal sealed class DraftCounters(GatewayServices core, DraftServices services
 
     private async Task<(GeoError? Violation, GeoError? Error)> CopyAsync(RequestState scope, RowWork.ContinueCounter work)
     {
-        var counter = new SequenceCounter(core, draft.Usable(work.Table), 0);
+        var counter = new SequenceCounter(core, draft.Usable(work.Table), SequenceObjects.Is(work.Table.Spec) ? 0 : work.Position);
         var former = new SequenceCounter(core, draft.Usable(work.Former), work.Position);
         scope.AddTable(counter.Table);
         if (work.Former.Id != work.Table.Id)

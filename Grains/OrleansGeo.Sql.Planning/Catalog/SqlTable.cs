@@ -50,7 +50,7 @@ internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
     /// <summary>Gives a written value the spelling with which it is stored; null if the column keeps every value as it is.</summary>
     public ScalarFunction? AsStored { get; init; }
 
-    /// <summary>The stored name of the sequence of CREATE SEQUENCE that it owns, or null.</summary>
+    /// <summary>The stored name of the first sequence of CREATE SEQUENCE that it owns, or null.</summary>
     public string? OwnedSequence { get; init; }
 
     /// <summary>The name of its own sequence; null for <c>table_column_seq</c>.</summary>

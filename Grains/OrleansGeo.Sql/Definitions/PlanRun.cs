@@ -87,7 +87,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             or IndexChange
             or CreateTable { Spec: { Columns: [{ SequenceLimits: not null }] } or { Kind: not RecordKind.Table } }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
-        || (step.Request is CreateTable create && create.Spec.Columns.Any(static one => (one.SequenceName ?? one.GeneratedAs) is not null))
+        || (step.Request is CreateTable create
+            && create.Spec.Columns.Any(static one => one is not { SequenceName: null, GeneratedAs: null, IdentityLimits: null }))
         || step.Request is AddCheck { Check.Tree.NeedsSql: true }
         || (step.Request is SetSqlType set && TypeRecords.Parse(set.SqlType) is not null);
 

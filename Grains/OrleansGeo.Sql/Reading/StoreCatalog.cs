@@ -33,7 +33,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     /// <summary>True if one of these tables owns a sequence that is gone. No name would show that it has come back.</summary>
     public bool MissesSequence => _used.Values.SelectMany(static table => InfoOf(table).Spec.Columns)
-        .Any(column => column.OwnedSequence is not null && Objects.FindSequence(column.OwnedSequence) is null);
+        .SelectMany(static column => column.OwnedSequences).Any(id => Objects.FindSequence(id) is null);
 
     /// <summary>The collations of the database if a name was looked up among them; otherwise null.</summary>
     public ImmutableArray<CollationSpec>? NamedCollations { get; private set; }

@@ -150,15 +150,15 @@ internal sealed class CatalogSequence(long oid, string name, ColumnSpec counter,
 {
     public CatalogColumn? Owner => field ??= findOwner();
 
-    public string? Comment { get; init; }
+    public string? Comment { get; init; } = counter.SequenceComment;
 
     public ColumnSequence Spec => counter.Sequence!;
 
     public SqlType Type => SequenceCounter.TypeOf(counter);
 
-    public (long Min, long Max) Limits => SequenceCounter.BoundsOf(counter);
+    public SequenceLimits Limits => SequenceCounter.LimitsOf(counter);
 
-    public bool Cycles => counter.SequenceLimits?.Cycles ?? false;
+    public bool Cycles => Limits.Cycles;
 
     public bool IsIdentity => counter.SequenceLimits is null && Spec.Kind != SequenceKind.Serial;
 

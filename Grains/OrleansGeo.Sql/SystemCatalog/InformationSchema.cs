@@ -99,13 +99,14 @@ internal static class InformationSchema
                 column.Identity?.Kind switch { null => null, SequenceKind.Always => "ALWAYS", _ => "BY DEFAULT" })
             .With("identity_start", static column => column.Identity is { } identity ? $"{identity.Start}" : null)
             .With("identity_increment", static column => column.Identity is { } identity ? $"{identity.Increment}" : null)
-            .With("identity_maximum", static column => column.Identity is null ? null : $"{SequenceCounter.BoundsOf(column.Spec!).Max}")
-            .With("identity_minimum", static column => column.Identity is null ? null : $"{SequenceCounter.BoundsOf(column.Spec!).Min}")
+            .With("identity_maximum", static column => column.Identity is null ? null : $"{SequenceCounter.LimitsOf(column.Spec!).Max}")
+            .With("identity_minimum", static column => column.Identity is null ? null : $"{SequenceCounter.LimitsOf(column.Spec!).Min}")
+            .With("identity_cycle", static column => YesOrNo(column.Spec?.IdentityLimits?.Cycles == true))
             .With("is_generated", static column => column.IsGenerated ? "ALWAYS" : "NEVER")
             .WithCatalog("generation_expression", static (column, catalog) =>
                 column.IsGenerated ? DefinitionTexts.OfDefault(column, catalog) : null)
             .With("is_updatable", static column => YesOrNo(column.Relation.IsWritableAt(column.Number)))
-            .WithConstant("NO", "is_self_referencing", "identity_cycle")
+            .WithConstant("NO", "is_self_referencing")
             .WithNameKey("table_name", static (objects, name) => ColumnsOf(objects.RelationsByName[name]))
             .Of(static catalog => ColumnsOf(catalog.Objects.Relations));
 

@@ -18,7 +18,7 @@ internal sealed class RollbackCounters(GatewayServices core, TransactionState tr
         || (transaction.Savepoints.Count > 0 && transaction.Writes.ContainsKey(present.Key));
 
     /// <summary>Sets the next value in the savepoints that have a pending write of the counter. Returns the stored counters.</summary>
-    public List<SequenceCounter> SetPendingAndFindStored(decimal next)
+    public List<SequenceCounter> SetPendingAndFindStored(decimal next, bool isUncalled)
     {
         var savepoints = transaction.Savepoints.All;
         var counters = savepoints.ConvertAll(savepoint => CounterIn(savepoint.Mark.Definitions));
@@ -36,7 +36,7 @@ internal sealed class RollbackCounters(GatewayServices core, TransactionState tr
 
             if (mark.Writes.Find(counter.Key) is { } pending)
             {
-                var writes = mark.Writes.With(counter.Key, pending with { Value = SequenceCounter.Encode(next) });
+                var writes = mark.Writes.With(counter.Key, pending with { Value = SequenceCounter.Encode(next, isUncalled) });
                 savepoints[i] = new(name, mark with { Writes = writes }, locks);
             }
             else

@@ -19,7 +19,7 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
             return await TakeAsync(counter, count);
         }
 
-        SetRestartedNext(counter, next + ((decimal)count * counter.Sequence.Increment));
+        SetRestartedNext(counter, next + ((decimal)count * counter.Sequence.Increment), isUncalled: false);
         long[] values = [.. counter.ValuesFrom(next, count)];
         if (values.Length < count)
         {
@@ -61,10 +61,10 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
         else
         {
             Require(counter.CheckBounds(given));
-            SetRestartedNext(counter, counter.NextAfter(given, isCalled));
+            SetRestartedNext(counter, counter.NextAfter(given, isCalled), !isCalled);
         }
 
-        foreach (var former in FollowForRollback(counter, counter.NextAfter(given, isCalled)))
+        foreach (var former in FollowForRollback(counter, given, isCalled))
         {
             if (former.CheckBounds(given) is null)
             {
@@ -79,9 +79,9 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
     public async Task<(long Last, bool IsCalled)> ReadAsync(TableDescriptor table, int column)
     {
         var counter = new SequenceCounter(run.Core, table, column);
-        if (RestartedNextOf(counter) is not null)
+        if (transaction?.Writes.Find(counter.Key) is { Value: { } restarted })
         {
-            throw SqlException.Unsupported("reading a sequence that its transaction has restarted");
+            return counter.LastOfRestarted(restarted);
         }
 
         run.Scope.AddTable(table);
@@ -108,17 +108,17 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
     private decimal? RestartedNextOf(SequenceCounter counter) =>
         transaction?.Writes.Find(counter.Key) is { Value: { } row } ? SequenceCounter.Decode(row) : null;
 
-    private void SetRestartedNext(SequenceCounter counter, decimal next)
+    private void SetRestartedNext(SequenceCounter counter, decimal next, bool isUncalled)
     {
-        var state = transaction!.State;
-        state.Writes = state.Writes.With(counter.Key, state.Writes.Find(counter.Key)! with { Value = SequenceCounter.Encode(next) });
+        var (state, row) = (transaction!.State, SequenceCounter.Encode(next, isUncalled));
+        state.Writes = state.Writes.With(counter.Key, state.Writes.Find(counter.Key)! with { Value = row });
     }
 
     // Returns the stored counters that the caller must still move.
-    private IReadOnlyList<SequenceCounter> FollowForRollback(SequenceCounter counter, decimal next) =>
+    private IReadOnlyList<SequenceCounter> FollowForRollback(SequenceCounter counter, long value, bool isCalled) =>
         (transaction?.State ?? (run.Scope.Schema.Draft as CatalogDraft)?.Transaction) is { } state
         && RollbackCounters.MayExist(state, counter)
-            ? new RollbackCounters(run.Core, state, counter).SetPendingAndFindStored(next)
+            ? new RollbackCounters(run.Core, state, counter).SetPendingAndFindStored(counter.NextAfter(value, isCalled), !isCalled)
             : Array.Empty<SequenceCounter>();
 
     // A counter with a narrower type may not reach the value. It cannot hand it out again either.
@@ -129,7 +129,7 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
             return;
         }
 
-        var formers = FollowForRollback(counter, counter.NextAfter(last, isCalled: true));
+        var formers = FollowForRollback(counter, last, isCalled: true);
         for (var i = 0; i < formers.Count; i++)
         {
             var (_, error) = await formers[i].AdvanceAsync(ScopeOf(formers[i]), last);

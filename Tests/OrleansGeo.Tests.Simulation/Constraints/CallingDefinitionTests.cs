@@ -175,6 +175,12 @@ public sealed class CallingDefinitionTests
             ok ALTER TABLE items RENAME n TO amount
             55000 ALTER TABLE items ADD CHECK (is_valid(amount))
             55000 CREATE TABLE log (author text DEFAULT current_user)
+            ok CREATE TABLE turns (id int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME numbers MINVALUE 0 START 1))
+            ok ALTER TABLE turns ALTER id SET INCREMENT 2 RESTART
+            55000 ALTER SEQUENCE numbers CYCLE
+            55000 COMMENT ON SEQUENCE numbers IS 'a'
+            55000 CREATE TABLE seats (id int GENERATED ALWAYS AS IDENTITY (MAXVALUE 9))
+            55000 CREATE SEQUENCE a OWNED BY turns.id; CREATE SEQUENCE b OWNED BY turns.id
             """);
         Assert.All(TableExpressions.In(Host.TableOf("items").Spec), static one => Assert.Null(one.Tree));
 

@@ -135,6 +135,41 @@ public sealed class SequenceObjectTests
         Host.Expect("ok DROP TABLE t\n42P01 SELECT nextval('s')", "other");
     }
 
+    [Fact]
+    public void The_options_of_an_identity_hold_for_clients_and_restores()
+    {
+        Ok(Host.Define("""
+            CREATE TABLE t (id bigint GENERATED ALWAYS AS IDENTITY (MAXVALUE 5 CYCLE) PRIMARY KEY);
+            CREATE SEQUENCE a OWNED BY t.id; CREATE SEQUENCE b OWNED BY t.id; COMMENT ON SEQUENCE t_id_seq IS 'turns';
+            SELECT setval('t_id_seq', 3); ALTER SEQUENCE t_id_seq INCREMENT 2
+            """));
+        Ok(Write(s_table, s_numbered));
+        Ok(Write(s_table, s_numbered));
+        _story.BackUp(BackupStory.Spec("full"));
+
+        _story.End(_story.BeginRestore("full", "other"));
+
+        Assert.Equal("3", Host.Define(Insert, "other").Text());
+        Assert.Equal("1; 3; 5", Host.Define("TABLE t ORDER BY 1", "other").Text());
+        Assert.Equal("turns", Host.Define("SELECT obj_description('t_id_seq'::regclass)", "other").Text());
+        Assert.Contains("(INCREMENT BY 2 MAXVALUE 5 CYCLE)", Host.Define("SHOW CREATE TABLE t", "other").Text(), StringComparison.Ordinal);
+        Host.Expect("ok DROP TABLE t\n42P01 SELECT nextval('a')\n42P01 SELECT nextval('b')", "other");
+    }
+
+    [Fact]
+    public void An_identity_of_a_table_that_is_regional_by_row_keeps_its_limits_in_all_regions()
+    {
+        Ok(Host.Define("CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY) LOCALITY REGIONAL BY ROW"));
+        Ok(Host.Query(7, Insert));
+
+        Ok(Host.Define("ALTER TABLE t ALTER id SET MINVALUE -3 SET MAXVALUE -1 SET START -3 SET CYCLE RESTART"));
+
+        foreach (var node in (int[])[7, 1, 7, 4, 7, 7])
+        {
+            Assert.Contains(Host.Query(node, Insert).Text(), (string[])["-3", "-2", "-1"]);
+        }
+    }
+
     [Long]
     [Fact]
     public void A_dropped_sequence_comes_back_with_its_counter()
@@ -167,9 +202,6 @@ public sealed class SequenceObjectTests
     public void Forms_that_would_differ_from_PostgreSQL_are_refused() => Host.Expect($"""
         ok {Create}; {Insert}; ALTER SEQUENCE s OWNED BY t.id; CREATE TABLE d (id int GENERATED ALWAYS AS IDENTITY)
         0A000 CREATE TEMPORARY SEQUENCE x
-        0A000 CREATE SEQUENCE x OWNED BY t.id
-        0A000 COMMENT ON SEQUENCE d_id_seq IS 'a'
-        0A000 ALTER SEQUENCE d_id_seq INCREMENT 2
         0A000 ALTER SEQUENCE d_id_seq SET SCHEMA public
         0A000 ALTER TABLE s RENAME TO x
         0A000 SELECT last_value FROM pg_sequences

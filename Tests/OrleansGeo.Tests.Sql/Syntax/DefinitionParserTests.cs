@@ -100,7 +100,7 @@ public sealed class DefinitionParserTests
     [InlineData("CREATE TABLE t (a int NULL §NOT NULL)", "42601", "conflicting")]
     [InlineData("CREATE TABLE t (a int DEFAULT 1 §GENERATED ALWAYS AS IDENTITY)", "42601", "more than one")]
     [InlineData("CREATE TABLE t (a int GENERATED ALWAYS AS IDENTITY (START 1 §START 2))", "42601", "redundant")]
-    [InlineData("CREATE TABLE t (a int GENERATED ALWAYS AS IDENTITY (§CYCLE))", "0A000", "CYCLE")]
+    [InlineData("CREATE TABLE t (a int GENERATED ALWAYS AS IDENTITY (§RESTART))", "0A000", "RESTART")]
     [InlineData("CREATE TABLE t (a int PRIMARY KEY §NULLS NOT DISTINCT)", "42601", "\"NULLS\"")]
     [InlineData("CREATE TABLE t (a int PRIMARY KEY §DEFERRABLE)", "0A000", "deferrable")]
     [InlineData("CREATE TABLE t (a int) §PARTITION BY RANGE (a)", "0A000", "PARTITION BY")]

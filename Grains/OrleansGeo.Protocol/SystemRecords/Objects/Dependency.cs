@@ -70,7 +70,7 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableDescript
                 yield return new(id with { Kind = ObjectKind.Default }, ObjectId.OfSequence(used), record);
             }
 
-            if (column.OwnedSequence is { } owned)
+            foreach (var owned in column.OwnedSequences)
             {
                 yield return new(ObjectId.OfSequence(owned), id, record);
             }

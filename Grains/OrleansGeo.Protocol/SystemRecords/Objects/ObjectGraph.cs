@@ -27,7 +27,7 @@ internal sealed class ObjectGraph(DependencyIndex index, string database, Func<s
 
     /// <summary>Returns the sequences of CREATE SEQUENCE that some columns own.</summary>
     public IEnumerable<TableDescriptor> OwnedBy(IEnumerable<ColumnSpec> columns) =>
-        columns.Select(column => FindSequence(column.OwnedSequence)).OfType<TableDescriptor>();
+        columns.SelectMany(static column => column.OwnedSequences).Select(id => FindSequence(id)).OfType<TableDescriptor>();
 
     /// <summary>Returns the record with an identity; null if the database does not have it.</summary>
     public TableDescriptor? FindRecord(long identity) =>

@@ -32,7 +32,7 @@ internal static class RestoredSequences
 
         // Under another name, a table is a copy: it owns no sequence, and its own ones have their usual names.
         ColumnSpec WithOwned(RestoredTable table, ColumnSpec column) => table.Name == table.Original.Spec.Name
-            ? column with { OwnedSequence = sequences[column.OwnedSequence].FirstOrDefault()?.Table.Id }
-            : column with { OwnedSequence = null, SequenceName = null };
+            ? column.Owning([.. column.OwnedSequences.SelectMany(id => sequences[id].Take(1)).Select(static one => one.Table.Id)])
+            : column.Owning([]) with { SequenceName = null };
     }
 }

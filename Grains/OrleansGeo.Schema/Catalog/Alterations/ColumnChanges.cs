@@ -43,13 +43,17 @@ internal static class ColumnChanges
     };
 
     /// <summary>Returns a column with another sequence, or with none.</summary>
-    public static ColumnSpec WithSequence(ColumnSpec column, TableAlteration.SetSequence set) => column with
+    public static ColumnSpec WithSequence(ColumnSpec column, TableAlteration.SetSequence set)
     {
-        Sequence = set.Sequence,
-        SequenceGeneration = column.SequenceGeneration + (column.Sequence is null && set.Sequence is not null ? 1 : 0),
-        SequenceRestart = set.Sequence is null ? null : column.SequenceRestart,
-        SequenceType = set.Sequence?.Kind == SequenceKind.Serial ? column.SequenceType : null,
-    };
+        var next = column with
+        {
+            Sequence = set.Sequence,
+            SequenceGeneration = column.SequenceGeneration + (column.Sequence is null && set.Sequence is not null ? 1 : 0),
+            SequenceRestart = set.Sequence is null ? null : column.SequenceRestart,
+        };
+        var isSame = set.Sequence is { Kind: var kind } && (kind == SequenceKind.Serial) == (column.Sequence?.Kind == SequenceKind.Serial);
+        return isSame ? next : next with { SequenceType = null, IdentityLimits = null, SequenceComment = null };
+    }
 
     /// <summary>Returns a changed table that remembers the hidden columns which it has lost, with this change or earlier.</summary>
     public static TableDescriptor NoteHiddenDrops(TableDescriptor before, TableDescriptor after) => after with

@@ -32,7 +32,7 @@ internal static class ColumnDefinitions
                 column, $"{type.Sql} is stored as {ColumnType.NameOf(type.Storage)}, but the column {column.Name} has another type");
         }
 
-        var hasOwnType = column is { SequenceType: { } own, Sequence.Kind: SequenceKind.Serial } && own != type.Sql.Name;
+        var hasOwnType = column is { SequenceType: { } own, Sequence: not null } && own != type.Sql.Name;
         normal = column with
         {
             SqlType = type.IsDeclared ? type.WithDomain.Declaration : null,
@@ -129,7 +129,7 @@ internal static class ColumnDefinitions
             return DefinitionErrors.Of(SqlStates.WrongObjectState, "bad-sequence", $"{column.Name} has no sequence", column.Name);
         }
 
-        var (min, max) = SequenceCounter.BoundsOf(column);
+        var (min, max, _) = SequenceCounter.LimitsOf(column);
         return value >= min && value <= max ? null : DefinitionErrors.Of(
             SqlStates.InvalidParameterValue, "bad-sequence",
             FormattableString.Invariant($"RESTART value ({value}) must be between {min} and {max}"), column.Name);
@@ -194,6 +194,7 @@ internal static class ColumnDefinitions
             : !Enum.IsDefined(sequence.Kind) ? "has an unknown kind"
             : sequence.Increment == 0 ? "must not have an increment of zero"
             : sequence.Start > max || sequence.Start < ~max ? $"starts outside of the type {type.Sql}"
+            : column.IdentityLimits?.Contain(sequence.Start) == false ? "starts outside of its limits"
             : sequence.Cache < 1 ? "must cache at least one value"
             : null;
         return fault is null ? null

@@ -42,6 +42,12 @@ internal static class DefinitionErrors
             return $"the view {table.Name} has a query or a trigger that the previous release cannot run";
         }
 
+        if (table.Columns.FirstOrDefault(static one => one is not { IdentityLimits: null, SequenceComment: null, OtherSequences: null })
+            is { } owner)
+        {
+            return $"the column {owner.Name} owns several sequences, or has an identity with limits or a comment";
+        }
+
         var renamed = table.Columns.FirstOrDefault(
             static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
         return renamed is null ? null : $"the enum of {renamed.Name} has a renamed value";

@@ -22,7 +22,8 @@ internal static class RequestedSpecs
     public static IndexWork Of(IndexWork work, RequestOptions options) =>
         !options.IsBoundBySql && work is IndexWork.Add add ? new IndexWork.Add(Unbound(add.Index)) : work;
 
-    private static ColumnSpec Unbound(ColumnSpec column) => column with { Tree = null, UsedSequence = null, OwnedSequence = null };
+    private static ColumnSpec Unbound(ColumnSpec column) =>
+        column.Owning([]) with { Tree = null, UsedSequence = null, IdentityLimits = null, SequenceComment = null };
 
     private static CheckSpec Unbound(CheckSpec check) => check with { Tree = null };
 

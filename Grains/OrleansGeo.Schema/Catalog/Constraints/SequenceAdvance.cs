@@ -20,7 +20,7 @@ internal sealed class SequenceAdvance(GatewayServices core, CatalogReader reader
         }
 
         var (owner, position) = (table.Info, table.Info.IndexOf(request.Column));
-        if (position >= 0 && owner.Spec.Columns[position] is { OwnedSequence: { } id } column && column.UsedSequence == id)
+        if (position >= 0 && owner.Spec.Columns[position].OwnDefaultSequence is { } id)
         {
             if (await core.RefreshSystemAsync(scope) is { } late)
             {

@@ -58,9 +58,7 @@ internal sealed class SequenceLinks
     {
         Columns =
         [
-            .. table.Columns.Select(column => column.OwnedSequence is { } id && objects.OwnersOf(ObjectId.OfSequence(id)).Any()
-                ? column with { OwnedSequence = null }
-                : column),
+            .. table.Columns.Select(one => one.Owning(one.OwnedSequences.RemoveAll(id => objects.OwnersOf(ObjectId.OfSequence(id)).Any()))),
         ],
     };
 
@@ -104,7 +102,7 @@ internal sealed class SequenceLinks
         SequenceObjects.NameIn(column) is { } name && TemporaryNames.IsTable(name);
 
     private static IEnumerable<long> SequencesOf(TableDescriptor table) =>
-        table.Spec.Columns.SelectMany(static one => (long?[])[one.UsedSequence, one.OwnedSequence]).OfType<long>();
+        table.Spec.Columns.SelectMany(static one => one.UsedSequence is { } used ? one.OwnedSequences.Add(used) : one.OwnedSequences);
 
     private TableDescriptor? Find(string database, long? id) =>
         id is { } known && _written.TryGetValue(known, out var own) ? own.Table : ObjectGraph.Of(_view, database).FindSequence(id);

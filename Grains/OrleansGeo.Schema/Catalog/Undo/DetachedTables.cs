@@ -26,8 +26,8 @@ internal static class DetachedTables
         var spec = table.Spec.Triggers.Aggregate(table.Spec, static (rest, one) => ObjectUses.Without(rest, UserKind.Trigger, one.Id));
         return PlantedBug.Is(BugKeepsLinks) ? table : table with { Spec = spec with { Columns = [.. spec.Columns.Select(Detached)] } };
 
-        ColumnSpec Detached(ColumnSpec column) => SequencesOf(column).All(along.Contains) ? column with { OwnedSequence = null }
-            : column with { OwnedSequence = null, UsedSequence = null, DefaultFunction = null, Tree = null };
+        ColumnSpec Detached(ColumnSpec column) => SequencesOf(column).All(along.Contains) ? column.Owning([])
+            : column.Owning([]) with { UsedSequence = null, DefaultFunction = null, Tree = null };
     }
 
     /// <summary>Names the triggers and defaults that a table has lost, such as "trigger audit", and its own survival goal.</summary>

@@ -158,14 +158,14 @@ internal sealed class DraftReplacement(
     private async Task<GeoError?> SetCounterAsync(RequestState scope, int position, long numbered)
     {
         var (origin, counter) = (work.Origins[position], new SequenceCounter(core, work.Table, position));
-        (decimal? next, GeoError? error) = (null, null);
+        (decimal? next, var isUncalled, GeoError? error) = (null, false, null);
         if (origin.Added?.Sequence is { } added && numbered > 0)
         {
             next = added.ValueAfter(numbered);
         }
         else if (origin.KeepsCounter && !PlantedBug.Is(BugLosesCounters))
         {
-            (next, error) = await ReadCounterAsync(scope, origin.Position);
+            (next, isUncalled, error) = await ReadCounterAsync(scope, origin.Position);
         }
 
         if (next is not { } value)
@@ -174,25 +174,25 @@ internal sealed class DraftReplacement(
         }
 
         // An attempt that arrives late must not set the counter back.
-        return await counter.SetAsync(scope, value, onlyIfUnused: true);
+        return await counter.SetAsync(scope, value, onlyIfUnused: true, isUncalled);
     }
 
     // Returns no value for a counter that was never used.
-    private async Task<(decimal? Next, GeoError? Error)> ReadCounterAsync(RequestState scope, int position)
+    private async Task<(decimal? Next, bool IsUncalled, GeoError? Error)> ReadCounterAsync(RequestState scope, int position)
     {
         var counter = new SequenceCounter(core, draft.Usable(work.Former), position);
         if (draft.Transaction.Writes.Find(counter.Key) is { Value: { } restarted })
         {
-            return (SequenceCounter.Decode(restarted), null);
+            return (SequenceCounter.Decode(restarted), SequenceCounter.IsUncalledIn(restarted), null);
         }
 
         scope.AddTable(counter.Table);
         var (stored, error) = await counter.ReadAsync(scope, at: null);
         if (error is not null || stored.Version == HlcTimestamp.Zero)
         {
-            return (null, error);
+            return (null, false, error);
         }
 
-        return (await core.Reservations.TakeBackAsync(scope, counter.Key, stored), null);
+        return (await core.Reservations.TakeBackAsync(scope, counter.Key, stored), stored.IsUncalled, null);
     }
 }

@@ -196,7 +196,7 @@ internal sealed class RowConversion
             {
                 ({ } evaluator, _) => _to.Types[i].Store(context.EvaluateBounded(evaluator, arguments)),
                 (_, null) => before[_origins[i].Position],
-                (_, { Sequence: { } sequence } column) => ValueOf(sequence, number, column.Name),
+                (_, { Sequence: not null } column) => ValueOf(column, number),
                 (_, { } column) when IsHiddenKey(column) => _to.Types[i].Store(SqlValue.Uuid(RowIds.OfCopiedRow(number))),
                 (_, { HasRandomUuid: true } column) => Datum.FromUuid(RowMapper.GeneratedUuid(NameOf(row), column.Name)),
                 (_, var column) => column.Default ?? Datum.Null,
@@ -206,15 +206,15 @@ internal sealed class RowConversion
         return values;
     }
 
-    private static Datum ValueOf(ColumnSequence sequence, long number, string column)
+    private static Datum ValueOf(ColumnSpec column, long number)
     {
-        var value = sequence.ValueAfter(number);
-        if (value is < long.MinValue or > long.MaxValue)
+        var (value, limits) = (column.Sequence!.ValueAfter(number), SequenceCounter.LimitsOf(column));
+        if (!limits.Cycles && !limits.Contain(value))
         {
-            throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column} has reached the end of its type");
+            throw new SqlException(SqlStates.SequenceExhausted, $"the sequence of {column.Name} has reached its limit");
         }
 
-        return Datum.FromInt64((long)value);
+        return Datum.FromInt64(limits.ValueAt(value, column.Sequence.Increment));
     }
 
     private bool IsHiddenKey(ColumnSpec column) => column is { Hidden: true, HasRandomUuid: true } && _to.Table.IsKey(column.Name);

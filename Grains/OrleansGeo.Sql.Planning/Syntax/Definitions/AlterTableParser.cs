@@ -139,7 +139,7 @@ internal static class AlterTableParser
             var (type, collation) = (TypeParser.Parse(tokens), CollationParser.TryParseClause(tokens));
             return new TableAction.SetType(column, type, collation, tokens.Accept("using") ? ExpressionParser.Parse(tokens) : null);
         }
-        if (tokens.At("restart") || tokens.At("set", "generated"))
+        if (AtIdentityChange(tokens))
             return ParseIdentityChange(tokens, column);
         if (tokens.Accept("set", "default"))
             return new TableAction.SetDefault(column, ColumnParser.ParseWritten(tokens, ExpressionParser.Parse));
@@ -163,22 +163,20 @@ internal static class AlterTableParser
             ? Unsupported("ALTER COLUMN", tokens) : tokens.Unexpected();
     }
 
-    private static TableAction ParseIdentityChange(TokenCursor tokens, Identifier column)
+    private static bool AtIdentityChange(TokenCursor tokens) => tokens.At("restart") || (tokens.At("set")
+        && tokens.Peek(1).Word is "generated" or "increment" or "minvalue" or "maxvalue" or "start" or "cache" or "cycle" or "no");
+
+    private static TableAction.AlterIdentity ParseIdentityChange(TokenCursor tokens, Identifier column)
     {
-        TableAction action;
-        if (tokens.Accept("restart"))
+        var (change, given) = (new TableAction.AlterIdentity(column, IsAlways: null, new()), new HashSet<string>(StringComparer.Ordinal));
+        while (AtIdentityChange(tokens))
         {
-            var hasValue = tokens.Accept("with") || tokens.Current.Kind == TokenKind.Number || tokens.At("-") || tokens.At("+");
-            action = new TableAction.RestartIdentity(column, hasValue ? ColumnParser.ParseInteger(tokens) : null);
+            tokens.Accept("set");
+            SequenceParser.NoteOption(tokens, given);
+            change = tokens.Accept("generated") ? change with { IsAlways = ColumnParser.ParseAlways(tokens) }
+                : change with { Options = SequenceParser.ParseOption(tokens, change.Options) };
         }
-        else
-        {
-            tokens.Expect("set", "generated");
-            action = new TableAction.SetGenerated(column, ColumnParser.ParseAlways(tokens));
-        }
-        if (tokens.Current.Word is "set" or "restart")
-            throw SqlException.Unsupported("more than one change of an identity in one ALTER COLUMN", tokens.Offset);
-        return action;
+        return change;
     }
 
     private static SqlException Unsupported(string statement, TokenCursor tokens) =>

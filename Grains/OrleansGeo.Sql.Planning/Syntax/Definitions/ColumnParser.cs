@@ -50,11 +50,12 @@ internal static class ColumnParser
         tokens.Expect("as", "identity");
         if (!tokens.Accept("("))
             return identity;
-        var given = new HashSet<string>(StringComparer.Ordinal);
+
+        // The sequence has the type of the column.
+        HashSet<string> given = ["as"];
         do
         {
-            if (!given.Add(tokens.Peek(tokens.At("no") ? 1 : 0).Word))
-                throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant options", tokens.Offset);
+            SequenceParser.NoteOption(tokens, given);
             identity = ParseSequenceOption(tokens, identity);
         }
         while (!tokens.Accept(")"));
@@ -111,23 +112,11 @@ internal static class ColumnParser
 
     private static IdentitySyntax ParseSequenceOption(TokenCursor tokens, IdentitySyntax identity)
     {
-        if (tokens.Accept("no", "cycle") || tokens.Accept("no", "minvalue") || tokens.Accept("no", "maxvalue"))
-            return identity;
         if (tokens.Accept("sequence", "name"))
             return identity with { Name = DefinitionParser.ParseName(tokens) };
-        if (tokens.Current.Word is "cycle" or "restart" or "owned" or "logged" or "unlogged")
+        if (tokens.Current.Word is "restart" or "owned" or "logged" or "unlogged")
             throw SqlException.Unsupported($"the option {tokens.Current.Text.ToUpperInvariant()} of an identity column", tokens.Offset);
-        if (tokens.Accept("start", "with") || tokens.Accept("start"))
-            return identity with { Start = ParseInteger(tokens) };
-        if (tokens.Accept("increment", "by") || tokens.Accept("increment"))
-            return identity with { Increment = ParseInteger(tokens) };
-        if (tokens.Accept("cache"))
-            return identity with { Cache = ParseInteger(tokens) };
-        if (tokens.Accept("minvalue"))
-            return identity with { Min = ParseInteger(tokens) };
-        if (tokens.Accept("maxvalue"))
-            return identity with { Max = ParseInteger(tokens) };
-        throw tokens.Unexpected();
+        return identity with { Options = SequenceParser.ParseOption(tokens, identity.Options) };
     }
 
     public static long ParseInteger(TokenCursor tokens)

@@ -35,14 +35,20 @@ internal static class SequenceParser
         var (options, given) = (new SequenceOptions(), new HashSet<string>(StringComparer.Ordinal));
         while (AtOption(tokens))
         {
-            if (!given.Add(tokens.Peek(tokens.At("no") ? 1 : 0).Word))
-                throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant options", tokens.Offset);
+            NoteOption(tokens, given);
             options = ParseOption(tokens, options);
         }
         return options;
     }
 
-    private static SequenceOptions ParseOption(TokenCursor tokens, SequenceOptions options)
+    /// <summary>Adds the name of the next option to those that a statement has given. It may give each only once.</summary>
+    public static void NoteOption(TokenCursor tokens, HashSet<string> given)
+    {
+        if (!given.Add(tokens.Peek(tokens.At("no") ? 1 : 0).Word))
+            throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant options", tokens.Offset);
+    }
+
+    public static SequenceOptions ParseOption(TokenCursor tokens, SequenceOptions options)
     {
         long Number() => ColumnParser.ParseInteger(tokens);
         bool HasNumber() => tokens.Accept("with") || tokens.At("-") || tokens.At("+") || tokens.Current.Kind == TokenKind.Number;

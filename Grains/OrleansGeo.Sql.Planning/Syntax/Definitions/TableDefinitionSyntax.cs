@@ -30,15 +30,7 @@ internal sealed record IdentitySyntax(bool IsAlways, int Offset)
     /// <summary>The option SEQUENCE NAME.</summary>
     public TableSyntax? Name { get; init; }
 
-    public long? Start { get; init; }
-
-    public long? Increment { get; init; }
-
-    public long? Cache { get; init; }
-
-    public long? Min { get; init; }
-
-    public long? Max { get; init; }
+    public SequenceOptions Options { get; init; } = new();
 }
 
 /// <summary>A constraint or an index. Without a name, it gets the one that PostgreSQL would generate.</summary>
@@ -167,9 +159,8 @@ internal closed record TableAction
 
     public sealed record AddIdentity(Identifier Column, IdentitySyntax Identity) : TableAction;
 
-    public sealed record SetGenerated(Identifier Column, bool IsAlways) : TableAction;
-
-    public sealed record RestartIdentity(Identifier Column, long? Value) : TableAction;
+    /// <summary>SET GENERATED, RESTART, and SET with the options of a sequence. The kind is null if it stays.</summary>
+    public sealed record AlterIdentity(Identifier Column, bool? IsAlways, SequenceOptions Options) : TableAction;
 
     public sealed record DropExpression(Identifier Column, bool IfExists) : TableAction;
 

@@ -91,7 +91,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         TableAction.AddColumn => Pass.AddColumn,
         TableAction.SetNullable => Pass.NotNull,
         TableAction.AddConstraint { Constraint: IndexSyntax } or TableAction.AlterPrimaryKey => Pass.AddIndex,
-        TableAction.RestartIdentity => Pass.Restart,
+        TableAction.AlterIdentity => Pass.Restart,
         _ => Pass.Other,
     };
 

@@ -1,4 +1,3 @@
-using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -191,38 +190,22 @@ internal sealed class ColumnPlanner(TableSteps steps)
 
     private void ChangeIdentity(TableAction action)
     {
-        SqlException Wrong(Identifier column, string what) =>
-            new(SqlStates.WrongObjectState, $"column \"{column.Text}\" of relation \"{_table.LocalName}\" {what}", column.Offset);
         switch (action)
         {
             case TableAction.AddIdentity add:
-                var column = _table.ColumnOf(add.Column);
-                var name = OtherNameOf(add.Identity, column);
-                var sequence = ColumnSpecs.SequenceOf(name is null ? add.Identity : add.Identity with { Name = null }, column, _table);
-                if (column.Nullable)
+                AddIdentity(_table.ColumnOf(add.Column), add);
+                break;
+            case TableAction.AlterIdentity alter when IsIdentity(_table.ColumnOf(alter.Column)):
+                if (alter.IsAlways is { } isAlways)
                 {
-                    throw Wrong(add.Column, "must be NOT NULL before identity can be added");
+                    var kind = isAlways ? SequenceKind.Always : SequenceKind.ByDefault;
+                    steps.SetSequence(alter.Column.Text, _table.ColumnOf(alter.Column).Sequence! with { Kind = kind });
                 }
 
-                if (column is not { Sequence: null, Default: null, DefaultFunction: null, GeneratedAs: null })
-                {
-                    throw Wrong(add.Column, "already has a default or an identity");
-                }
-
-                steps.SetSequence(column.Name, sequence);
-                NameSequence(column, name ?? FreeNameOf(column, add.Column));
+                steps.AlterSequence(_table.ColumnOf(alter.Column), alter.Options, alter.Offset);
                 break;
-            case TableAction.SetGenerated set when _table.ColumnOf(set.Column) is var identity && IsIdentity(identity):
-                steps.SetSequence(
-                    set.Column.Text, identity.Sequence! with { Kind = set.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault });
-                break;
-            case TableAction.SetGenerated set:
-                throw Wrong(set.Column, "is not an identity column");
-            case TableAction.RestartIdentity restart when IsIdentity(_table.ColumnOf(restart.Column)):
-                steps.Alter(RestartOf(_table.ColumnOf(restart.Column), restart.Value, restart.Offset));
-                break;
-            case TableAction.RestartIdentity restart:
-                throw Wrong(restart.Column, "is not an identity column");
+            case TableAction.AlterIdentity alter:
+                throw Wrong(alter.Column, "is not an identity column");
             case TableAction.DropIdentity drop when IsIdentity(_table.ColumnOf(drop.Column)):
                 steps.SetSequence(drop.Column.Text, null);
                 break;
@@ -232,37 +215,35 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
     }
 
-    // A dump gives an identity the name that it had before its table or column was renamed.
-    private Identifier? OtherNameOf(IdentitySyntax identity, ColumnSpec column) =>
-        identity.Name is { } given && given.Name.Text != SerialNames.Of(_table.Spec, column)
-        && (given.Schema is not { } schema || schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name)) ? given.Name : null;
-
-    // The column may still own the sequence that it had as a serial.
-    private Identifier? FreeNameOf(ColumnSpec column, Identifier place) => _table.HasRelation(SerialNames.Of(_table.Spec, column))
-        ? place with { Text = SerialNames.Of(_table.Spec, _table.WithFreeSequenceName(column)) }
-        : null;
-
-    private void NameSequence(ColumnSpec column, Identifier? name)
+    private void AddIdentity(ColumnSpec column, TableAction.AddIdentity add)
     {
-        if (name is { } given)
+        var identity = ColumnSpecs.WithIdentity(column with { Sequence = null }, add.Identity, _table);
+        if (column.Nullable)
         {
-            _table.Catalog.RequireFree(QualifiedNames.Beside(_table.Spec.Name, given.Text), given);
-            steps.Plan.Add(new DefinitionStep.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, given.Text)));
-        }
-    }
-
-    /// <summary>Returns the change that restarts the sequence of a column at a value, or else at its start.</summary>
-    public static TableAlteration RestartOf(ColumnSpec column, long? given, int offset)
-    {
-        // The store tests the value too, but only after the earlier steps of the statement.
-        var value = given ?? column.Sequence!.Start;
-        if (ColumnDefinitions.CheckRestart(column, value) is { } invalid)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, invalid.Detail, offset);
+            throw Wrong(add.Column, "must be NOT NULL before identity can be added");
         }
 
-        return new TableAlteration.RestartSequence(column.Name, value);
+        if (column is not { Sequence: null, Default: null, DefaultFunction: null, GeneratedAs: null })
+        {
+            throw Wrong(add.Column, "already has a default or an identity");
+        }
+
+        steps.SetSequence(column.Name, identity.Sequence);
+        if (identity.SequenceName is { } name)
+        {
+            steps.Plan.Add(new DefinitionStep.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, name)));
+        }
+
+        if (identity.IdentityLimits is not null)
+        {
+            steps.SetIdentity(_table.ColumnOf(add.Column), identity with { SequenceRestart = identity.Sequence!.Start });
+        }
+
+        _table.SetColumn(identity);
     }
+
+    private SqlException Wrong(Identifier column, string what) =>
+        new(SqlStates.WrongObjectState, $"column \"{column.Text}\" of relation \"{_table.LocalName}\" {what}", column.Offset);
 
     private ColumnSpec WithoutIdentity(Identifier name)
     {

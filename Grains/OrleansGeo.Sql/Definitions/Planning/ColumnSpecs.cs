@@ -35,12 +35,9 @@ internal static class ColumnSpecs
             throw new SqlException(SqlStates.SyntaxError, $"column \"{name}\" has a sequence, so it cannot have NULL or a default", offset);
         }
 
-        column = table.WithFreeSequenceName(column);
-        return column with
-        {
-            Nullable = false,
-            Sequence = definition.Identity is { } identity ? SequenceOf(identity, column, table) : new(SequenceKind.Serial),
-        };
+        column = column with { Nullable = false };
+        return definition.Identity is { } identity ? WithIdentity(column, identity, table)
+            : table.WithFreeSequenceName(column) with { Sequence = new(SequenceKind.Serial) };
     }
 
     private static bool IsUnknown(TypeSyntax syntax, DefinitionCatalog catalog)
@@ -148,34 +145,13 @@ internal static class ColumnSpecs
         return type.Store(value);
     });
 
-    public static ColumnSequence SequenceOf(IdentitySyntax identity, ColumnSpec column, TableDraft table)
+    /// <summary>Returns a column without a sequence as an identity.</summary>
+    public static ColumnSpec WithIdentity(ColumnSpec column, IdentitySyntax identity, TableDraft table)
     {
-        var type = RowLayout.TypeOf(column).WithDomain;
-        RequireIdentityType(type, identity.Offset);
-        RequireName(identity.Name, SerialNames.Of(table.Spec, column), table);
-        var increment = identity.Increment ?? 1;
-        var highest = type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
-        var (min, max) = increment < 0 ? (-highest - 1, -1L) : (1L, highest);
-
-        // A sequence never goes back behind its start, so only the limit ahead of it matters.
-        if (increment < 0 ? identity.Min > min : identity.Max < max)
-        {
-            throw SqlException.Unsupported("a sequence that ends before the limit of its type", identity.Offset);
-        }
-
-        (min, max) = (identity.Min ?? min, identity.Max ?? max);
-        var start = identity.Start ?? (increment < 0 ? max : min);
-        var mistake = increment == 0 ? "INCREMENT must not be zero"
-            : min < -highest - 1 || max > highest || min >= max ? $"MINVALUE and MAXVALUE must be a range within the type {type.Name}"
-            : start < min || start > max ? $"START value ({start}) must be between {min} and {max}"
-            : identity.Cache is < 1 or > int.MaxValue ? $"CACHE ({identity.Cache}) must be between 1 and {int.MaxValue}"
-            : null;
-        if (mistake is not null)
-        {
-            throw new SqlException(SqlStates.InvalidParameterValue, mistake, identity.Offset);
-        }
-
-        return new(identity.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault, start, increment, (int?)identity.Cache);
+        RequireIdentityType(RowLayout.TypeOf(column).WithDomain, identity.Offset);
+        column = identity.Name is { } name ? table.WithSequenceName(column, name) : table.WithFreeSequenceName(column);
+        var kind = identity.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault;
+        return SequenceSpecs.IdentityOf(identity.Options, column, kind, table, identity.Offset);
     }
 
     public static void RequireIdentityType(SqlType type, int offset)
@@ -183,17 +159,6 @@ internal static class ColumnSpecs
         if (!type.IsInteger || type.Domain is not null)
         {
             throw new SqlException(SqlStates.InvalidParameterValue, "identity column type must be smallint, integer, or bigint", offset);
-        }
-    }
-
-    // The catalog does not store the name of a sequence.
-    private static void RequireName(TableSyntax? given, string name, TableDraft table)
-    {
-        var schema = QualifiedNames.SchemaOf(table.Spec.Name);
-        if (given is not null && (given.Name.Text != name || (given.Schema?.Text ?? schema) != schema))
-        {
-            throw table.Catalog.CheckSchema(given.Schema)
-                ?? SqlException.Unsupported($"a SEQUENCE NAME other than \"{name}\" in the schema of its table", given.Offset);
         }
     }
 

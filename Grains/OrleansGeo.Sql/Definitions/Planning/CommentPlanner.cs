@@ -9,7 +9,7 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
     {
         CommentSubject.Schema => OfSchema(statement.Name.Name),
         CommentSubject.Index => OfIndex(statement.Name),
-        CommentSubject.Sequence => StepOf(SequenceOf(statement.Name).Spec, CommentTarget.Table),
+        CommentSubject.Sequence => OfSequence(statement.Name),
         _ => OfPart(new(catalog, catalog.FindTable(statement.Name) ?? throw catalog.Missing(statement.Name), new())),
     };
 
@@ -26,15 +26,9 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
         return new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
     }
 
-    private TableDescriptor SequenceOf(TableSyntax name)
-    {
-        if (catalog.FindSerial(name) is not null)
-        {
-            throw SqlException.Unsupported("a comment on the sequence of an identity column", name.Offset);
-        }
-
-        return catalog.FindSequence(name) ?? throw catalog.Missing(name);
-    }
+    private DefinitionStep.Comment OfSequence(TableSyntax name) => catalog.FindSerial(name) is var (table, column)
+        ? StepOf(table, CommentTarget.Sequence, column.Name)
+        : StepOf((catalog.FindSequence(name) ?? throw catalog.Missing(name)).Spec, CommentTarget.Table);
 
     private DefinitionStep.Comment OfIndex(TableSyntax name)
     {

@@ -71,6 +71,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             DefaultFunction = Has(LikeParts.Defaults) ? column.DefaultFunction : null,
             UsedSequence = Has(LikeParts.Defaults) ? column.UsedSequence : null,
             Sequence = Has(LikeParts.Identity) && !isSerial ? column.Sequence : null,
+            IdentityLimits = Has(LikeParts.Identity) ? column.IdentityLimits : null,
             Comment = Has(LikeParts.Comments) ? column.Comment : null,
             GeneratedAs = Has(LikeParts.Generated) ? column.GeneratedAs : null,
             Tree = Has(column.GeneratedAs is null ? LikeParts.Defaults : LikeParts.Generated) ? column.Tree : null,

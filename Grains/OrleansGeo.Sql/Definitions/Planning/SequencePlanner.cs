@@ -18,7 +18,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
     /// <summary>True if some options only repeat the type and the limit of the sequence of a column.</summary>
     public static bool ChangesNothing(SequenceOptions options, ColumnSpec column) =>
         options == new SequenceOptions { Type = options.Type, Max = options.Max }
-        && (options.Max is null || options.Max.Value == SequenceCounter.BoundsOf(column).Max)
+        && (options.Max is null || options.Max.Value == SequenceCounter.LimitsOf(column).Max)
         && (options.Type is null || SchemaExpressions.TypeOf(options.Type) == SequenceCounter.TypeOf(column));
 
     /// <summary>True if some options only give the sequence of a serial to the column that has it.</summary>
@@ -49,7 +49,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
                 Add(new SequenceChange.WidenSerial(new(catalog.Database.Name, table.Name), column, SchemaExpressions.TypeOf(type).Name));
                 break;
             case AlterSequenceStatement alter when catalog.FindSerial(alter.Name) is var (table, column):
-                RestartSerial(alter, table, column);
+                AlterOfColumn(alter, table, column);
                 break;
             case AlterSequenceStatement alter when catalog.FindSequence(alter.Name) is { } sequence:
                 Alter(alter, sequence);
@@ -172,26 +172,20 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             throw new SqlException(SqlStates.WrongObjectState, "sequence must be in same schema as table it is linked to", name.Offset);
         }
 
-        var column = new TableDraft(catalog, table, context).ColumnOf(columnName);
-        var owned = catalog.Objects.FindSequence(column.OwnedSequence);
-        if (column.Sequence is not null || (owned?.Spec.Name ?? sequence) != sequence)
-        {
-            throw SqlException.Unsupported("a second sequence that a column owns", columnName.Offset);
-        }
-
-        return (table.Name, column.Name);
+        return (table.Name, new TableDraft(catalog, table, context).ColumnOf(columnName).Name);
     }
 
-    private void RestartSerial(AlterSequenceStatement alter, TableSpec table, ColumnSpec column)
+    // A serial is detached by now, unless the statement only restarts it.
+    private void AlterOfColumn(AlterSequenceStatement alter, TableSpec table, ColumnSpec column)
     {
-        if (alter.Options.Restart is not { } restart || alter.Options != new SequenceOptions { Restart = restart })
+        if (alter is not { NewSchema: null, Options.Owner: null })
         {
-            throw SqlException.Unsupported(alter.NewSchema is null
-                ? "such a change of the sequence of an identity column"
-                : "moving an owned sequence to another schema", alter.Offset);
+            var message = alter.NewSchema is null ? "cannot change ownership of identity sequence"
+                : "cannot move an owned sequence into another schema";
+            throw new SqlException(SqlStates.FeatureNotSupported, message, alter.Offset);
         }
 
-        StepsOf(table).Alter(ColumnPlanner.RestartOf(column, restart.Value, alter.Offset));
+        StepsOf(table).AlterSequence(column, alter.Options, alter.Offset);
     }
 
     private void Drop(DropSequenceStatement drop)

@@ -10,14 +10,14 @@ internal static class SequenceSpecs
 
     /// <summary>Returns the column after a statement.</summary>
     /// <param name="options">The options of the statement.</param>
-    /// <param name="before">Null for a new sequence.</param>
+    /// <param name="before">Null for a new sequence object. The column of a new identity has no sequence yet.</param>
     /// <param name="offset">The place of errors.</param>
     public static ColumnSpec CounterOf(SequenceOptions options, ColumnSpec? before, int offset)
     {
-        var formerType = before is null ? SqlType.BigInt : RowLayout.TypeOf(before).Sql;
+        var formerType = before is null ? SqlType.BigInt : SequenceCounter.TypeOf(before);
         var type = options.Type is { } given ? SchemaExpressions.TypeOf(given) : formerType;
-        var increment = options.Increment ?? before?.Sequence!.Increment ?? 1;
-        var (highest, former) = (SequenceCounter.MaxOf(type), before?.SequenceLimits);
+        var increment = options.Increment ?? before?.Sequence?.Increment ?? 1;
+        var (highest, former) = (SequenceCounter.MaxOf(type), before?.Sequence is null ? null : SequenceCounter.LimitsOf(before));
 
         // A limit that was that of the former type follows the type.
         var formerHighest = options.Type is null ? default(long?) : SequenceCounter.MaxOf(formerType);
@@ -27,9 +27,9 @@ internal static class SequenceSpecs
         var min = options.Min?.Value ?? (former is not null && former.Min == ~formerHighest ? ~highest
             : former is not null && options.Min is null ? former.Min
             : increment < 0 ? ~highest : 1);
-        var start = options.Start ?? before?.Sequence!.Start ?? (increment > 0 ? min : max);
+        var start = options.Start ?? before?.Sequence?.Start ?? (increment > 0 ? min : max);
         long? restart = options.Restart is null ? null : options.Restart.Value ?? start;
-        var cache = options.Cache ?? before?.Sequence!.Cache ?? 1;
+        var cache = options.Cache ?? before?.Sequence?.Cache ?? 1;
         var mistake = !type.IsInteger ? "sequence type must be smallint, integer, or bigint"
             : increment == 0 ? "INCREMENT must not be zero"
             : min < ~highest || max > highest || min >= max ? $"MINVALUE and MAXVALUE must be a range within the type {type.Name}"
@@ -53,6 +53,31 @@ internal static class SequenceSpecs
             Sequence = new(SequenceKind.ByDefault, start, increment, (int)cache),
             SequenceLimits = new(min, max, options.Cycles ?? former?.Cycles ?? false),
             SequenceRestart = restart,
+        };
+    }
+
+    /// <summary>Does the same for an identity, whose column has the counter.</summary>
+    public static ColumnSpec IdentityOf(SequenceOptions options, ColumnSpec before, SequenceKind kind, TableDraft table, int offset)
+    {
+        var counter = CounterOf(options, before, offset);
+        var (sequence, limits) = (counter.Sequence!, counter.SequenceLimits!);
+        var type = options.Type is { } given ? SchemaExpressions.TypeOf(given) : SequenceCounter.TypeOf(before);
+        var column = before with
+        {
+            Sequence = sequence with { Kind = kind, Cache = options.Cache is null ? before.Sequence?.Cache : sequence.Cache },
+            SequenceType = type == RowLayout.TypeOf(before).Sql ? null : type.Name,
+            SequenceRestart = counter.SequenceRestart,
+            IdentityLimits = null,
+        };
+
+        // Without a cycle, a sequence never returns behind its start. So a cluster of the previous version can do without that limit.
+        var (usual, highest) = (SequenceCounter.LimitsOf(column), SequenceCounter.MaxOf(type));
+        var needed = table.Catalog.Version >= ClusterVersion.Fourth ? limits
+            : sequence.Increment > 0 ? limits with { Min = usual.Min } : limits with { Max = usual.Max };
+        return needed == usual ? column : column with
+        {
+            IdentityLimits = new(
+                limits.Min == ~highest ? long.MinValue : limits.Min, limits.Max == highest ? long.MaxValue : limits.Max, limits.Cycles),
         };
     }
 }

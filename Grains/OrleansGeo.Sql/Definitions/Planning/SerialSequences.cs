@@ -30,7 +30,7 @@ internal sealed class SerialSequences(DefinitionCatalog catalog, EvaluationConte
         });
         plan.Add(new DefinitionStep.OnTable(new CreateTable(table.Database, sequence)));
         plan.Add(new DefinitionStep.OnSequence(new SequenceChange.Continue(name, table, table.IndexOf(column.Name))));
-        plan.Add(new DefinitionStep.OnSequence(new SequenceChange.SetOwner(name, (owner.Table, column.Name))));
+        plan.Add(new DefinitionStep.OnSequence(new SequenceChange.SetOwner(name, (owner.Table, column.Name)) { IsFirst = true }));
         plan.Add(new DefinitionStep.OnTable(new AlterTable(owner, asDefault)));
         return true;
     }
@@ -71,13 +71,12 @@ internal sealed class SerialSequences(DefinitionCatalog catalog, EvaluationConte
             name = SerialNames.Of(table, new TableDraft(catalog, table, context).WithFreeSequenceName(column));
         }
 
-        var (min, max) = SequenceCounter.BoundsOf(column);
         var cache = column.Sequence!.Cache ?? (table.Locality is TableLocality.RegionalByRow ? SequenceCounter.RegionalBlock : 1);
         var counter = SequenceSpecs.CounterOf(new(), before: null, offset: 0) with
         {
             SqlType = SequenceCounter.TypeOf(column).ToString(),
             Sequence = column.Sequence with { Kind = SequenceKind.ByDefault, Cache = cache },
-            SequenceLimits = new(min, max, Cycles: false),
+            SequenceLimits = SequenceCounter.LimitsOf(column),
         };
         var sequence = SequenceObjects.TableOf(QualifiedNames.Beside(table.Name, name), counter);
         return table.Locality is TableLocality.Regional home ? sequence with { Locality = home } : sequence;

@@ -46,14 +46,24 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     }
 
     /// <summary>Returns a new column whose sequence gets a number if its usual name is taken, as in PostgreSQL.</summary>
-    public ColumnSpec WithFreeSequenceName(ColumnSpec column)
-    {
-        return SerialNames.With(Spec, column, DefinitionNames.Generated(LocalName, [column.Name], "seq", name => !IsFree(name)));
+    public ColumnSpec WithFreeSequenceName(ColumnSpec column) =>
+        SerialNames.With(Spec, column, DefinitionNames.Generated(LocalName, [column.Name], "seq", IsSequenceNameTaken));
 
-        // The statement may have dropped the column that had the name.
-        bool IsFree(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored && !catalog.HasRelation(stored)
-            && (catalog.SerialOf(stored)?.Table.Name ?? Spec.Name) == Spec.Name
-            && !Spec.Columns.Any(one => one.Sequence is not null && SerialNames.Of(Spec, one) == name);
+    /// <summary>Returns a new identity whose sequence has the name that SEQUENCE NAME gives.</summary>
+    public ColumnSpec WithSequenceName(ColumnSpec column, TableSyntax name)
+    {
+        if (name.Schema is { } schema && schema.Text != QualifiedNames.SchemaOf(Spec.Name))
+        {
+            throw catalog.CheckSchema(schema)
+                ?? new SqlException(SqlStates.WrongObjectState, "sequence must be in same schema as table it is linked to", name.Offset);
+        }
+
+        if (IsSequenceNameTaken(name.Name.Text) || HasRelation(name.Name.Text))
+        {
+            throw DefinitionCatalog.Exists(name.Name);
+        }
+
+        return SerialNames.With(Spec, column, name.Name.Text);
     }
 
     public void SetColumn(ColumnSpec column) =>
@@ -181,4 +191,9 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         var free = FreeRelationName(name);
         return role == IndexRole.Index ? free : FreeConstraintName(name);
     }
+
+    // The statement may have dropped the column that had the name.
+    private bool IsSequenceNameTaken(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored
+        && (catalog.HasRelation(stored) || (catalog.SerialOf(stored)?.Table.Name ?? Spec.Name) != Spec.Name
+            || Spec.Columns.Any(one => one.Sequence is not null && SerialNames.Of(Spec, one) == name));
 }

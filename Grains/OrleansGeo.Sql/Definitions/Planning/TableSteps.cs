@@ -1,5 +1,7 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
@@ -187,7 +189,28 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
             Rewrite.NoteNewCounter(name);
         }
 
-        table.SetColumn(table.FindColumn(name)! with { Sequence = sequence });
+        var column = table.FindColumn(name)! with { Sequence = sequence };
+        table.SetColumn(sequence is null ? column with { SequenceType = null, IdentityLimits = null, SequenceComment = null } : column);
+    }
+
+    /// <summary>Changes the options of the sequence of an identity, or restarts that of a serial.</summary>
+    public void AlterSequence(ColumnSpec column, SequenceOptions options, int offset)
+    {
+        var next = SequenceSpecs.IdentityOf(options, column, column.Sequence!.Kind, table, offset);
+        if (options != new SequenceOptions { Restart = options.Restart })
+        {
+            SetIdentity(column, next);
+        }
+        else if (next.SequenceRestart is { } value)
+        {
+            Alter(new TableAlteration.RestartSequence(column.Name, value));
+        }
+    }
+
+    public void SetIdentity(ColumnSpec column, ColumnSpec next)
+    {
+        plan.Add(new DefinitionStep.OnSequence(new SequenceChange.SetOptions(table.Name, column, next)));
+        table.SetColumn(next);
     }
 
     public void ForbidNull(string name, SqlException? violation = null)

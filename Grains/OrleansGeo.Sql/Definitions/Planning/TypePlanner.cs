@@ -25,6 +25,9 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private bool IsInForeignKey => steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name))
         || steps.Before.Referrers.Any(one => one.ColumnIds.Contains(steps.Before.ColumnIds[steps.Before.IndexOf(_column.Name)]));
 
+    // As in PostgreSQL, the sequence of an identity gets the new type, and that of a serial does not.
+    private bool ResetsSequenceType => _column is { SequenceType: not null, Sequence.Kind: not SequenceKind.Serial };
+
     private bool MayRound => !_to.Holds(From);
 
     // Reads add the zeros of a declared scale. Without a rewrite, only a short number can get them as a part of its stored form.
@@ -125,7 +128,8 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     }
 
     // Keys and index entries have the encoding of their type, and an expression of an index may get another meaning.
-    private bool KeepsStoredValues() => _column.GeneratedAs is null && (set.Using is not { } conversion || IsPlain(conversion))
+    private bool KeepsStoredValues() => _column.GeneratedAs is null && !ResetsSequenceType
+        && (set.Using is not { } conversion || IsPlain(conversion))
         && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
         && (From == _to || !steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
         && RowLayout.Of(steps.Before).Constraints.Calling?.Tests(steps.Before.IndexOf(_column.Name)) != true
@@ -185,6 +189,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private ColumnSpec Converted()
     {
         var next = _column with { Type = _to.Storage, SqlType = _to.WithDomain.Declaration };
+        next = ResetsSequenceType ? next with { SequenceType = null } : next;
         if (_column.Sequence is not null && !_to.Sql.IsInteger && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
         {
             throw SqlException.Unsupported($"a serial column of the type {_to.Sql.Name}", Offset);

@@ -65,7 +65,7 @@ internal static class TablePrinter
             : type.Kind switch { TypeKind.SmallInt => "smallserial", TypeKind.Integer => "serial", _ => "bigserial" };
         var source = column switch
         {
-            { Sequence: { } sequence } => isSerial ? "" : IdentityOf(sequence),
+            { Sequence: not null } => isSerial ? "" : IdentityOf(column),
             { GeneratedAs: { } expression } => $" GENERATED ALWAYS AS ({Trimmed(expression)}) STORED",
             { DefaultFunction: { } function } => $" DEFAULT {DefaultOf(Trimmed(function))}",
             { Tree: not null } =>
@@ -78,11 +78,13 @@ internal static class TablePrinter
         return $"{Name(column.Name)} {name}{(column.Hidden ? " NOT VISIBLE" : "")}{(column.Nullable ? "" : " NOT NULL")}{source}";
     }
 
-    private static string IdentityOf(ColumnSequence sequence)
+    private static string IdentityOf(ColumnSpec column)
     {
-        var (start, increment) = (sequence.Start, sequence.Increment);
+        var (sequence, (min, max, cycles)) = (column.Sequence!, SequenceCounter.LimitsOf(column));
+        var (start, increment, highest) = (sequence.Start, sequence.Increment, SequenceCounter.MaxOf(SequenceCounter.TypeOf(column)));
         var options = (start == 1 ? "" : $" START WITH {start}") + (increment == 1 ? "" : $" INCREMENT BY {increment}")
-            + (increment > 0 && start < 1 ? $" MINVALUE {start}" : increment < 0 && start > -1 ? $" MAXVALUE {start}" : "")
+            + (min == (increment > 0 ? 1 : ~highest) ? "" : $" MINVALUE {min}")
+            + (max == (increment > 0 ? highest : -1) ? "" : $" MAXVALUE {max}") + (cycles ? " CYCLE" : "")
             + (sequence.Cache is { } cache ? $" CACHE {cache}" : "");
         return $" GENERATED {(sequence.Kind == SequenceKind.Always ? "ALWAYS" : "BY DEFAULT")} AS IDENTITY"
             + (options.Length == 0 ? "" : $" ({options[1..]})");

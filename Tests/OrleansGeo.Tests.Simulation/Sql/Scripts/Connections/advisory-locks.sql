@@ -194,3 +194,55 @@ SELECT hashtext(left('migrations of äpplication 42', n)), hashtextextended(left
 SELECT hashtext('a'::varchar), hashtext(NULL), pg_try_advisory_xact_lock(hashtext('a'), hashtext('b'));
 > hashtext: integer | hashtext: integer | pg_try_advisory_xact_lock: boolean
 > 1075015857 | NULL | t
+
+-- The condition of a join takes locks only for the pairs that the query needs.
+SELECT pg_advisory_unlock_all();
+> pg_advisory_unlock_all: void
+> ''
+CREATE TABLE keys (id int PRIMARY KEY); INSERT INTO keys SELECT generate_series(1, 9);
+> CREATE TABLE
+> INSERT 0 9
+CREATE VIEW held_keys AS SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+> CREATE VIEW
+SELECT count(*) FROM (SELECT FROM keys a JOIN keys b ON b.id = a.id + 1 AND pg_try_advisory_lock(a.id + b.id) LIMIT 2) s;
+> count: bigint
+> 2
+SELECT count(*) FROM held_keys; SELECT pg_advisory_unlock_all();
+> count: bigint
+> 2
+> pg_advisory_unlock_all: void
+> ''
+SELECT count(id) FROM (SELECT b.id FROM keys a LEFT JOIN keys b ON b.id = a.id AND pg_try_advisory_lock(a.id + b.id) LIMIT 3) s;
+> count: bigint
+> 3
+SELECT count(*) FROM held_keys; SELECT pg_advisory_unlock_all();
+> count: bigint
+> 0
+> pg_advisory_unlock_all: void
+> ''
+SELECT count(*) FROM (SELECT FROM keys a FULL JOIN keys b ON b.id = a.id AND pg_try_advisory_lock(a.id + b.id) LIMIT 4) s;
+> count: bigint
+> 4
+SELECT count(*) FROM held_keys; SELECT pg_advisory_unlock_all();
+> count: bigint
+> 4
+> pg_advisory_unlock_all: void
+> ''
+SELECT n, id FROM (VALUES (2), (30), (4)) v (n) LEFT JOIN keys ON id = n AND pg_try_advisory_lock(id + n);
+> n: integer | id: integer
+> 2 | 2
+> 30 | NULL
+> 4 | 4
+TABLE held_keys; SELECT pg_advisory_unlock_all();
+> objid: oid
+> 4
+> 8
+> pg_advisory_unlock_all: void
+> ''
+MERGE INTO keys USING (VALUES (3), (30)) v (n) ON id = n AND pg_try_advisory_lock(id + n) WHEN MATCHED THEN DELETE;
+> MERGE 1
+TABLE held_keys; SELECT pg_advisory_unlock_all();
+> objid: oid
+> 6
+> pg_advisory_unlock_all: void
+> ''

@@ -119,3 +119,33 @@ SELECT sum(cups) FROM (SELECT cups FROM sales ORDER BY city FETCH FIRST 2 ROWS W
 > 8
 SELECT drink FROM sales FETCH FIRST 2 ROWS WITH TIES;
 > ERROR 42601
+SELECT drink FROM sales ORDER BY drink FETCH FIRST 2 ROWS WITH TIES FOR UPDATE;
+> drink: text
+> mocha
+> tea
+> tea
+> tea
+SELECT a.drink FROM sales a JOIN sales b USING (id) ORDER BY a.drink DESC OFFSET 1 FETCH FIRST ROW WITH TIES FOR SHARE NOWAIT;
+> drink: text
+> tea
+> tea
+SELECT drink FROM sales ORDER BY drink FETCH FIRST 2 ROWS WITH TIES FOR UPDATE SKIP LOCKED;
+> ERROR 42601
+
+-- A primary key with JSON determines the other columns too.
+CREATE TABLE documents (body jsonb PRIMARY KEY, title text);
+> CREATE TABLE
+INSERT INTO documents VALUES ('{"a": 1}', 'one'), ('[2]', 'two');
+> INSERT 0 2
+SELECT body, title, (SELECT upper(title)), count(*) FROM documents, sales GROUP BY body HAVING title <> '';
+> body: jsonb | title: text | upper: text | count: bigint
+> [2] | two | TWO | 4
+> {"a": 1} | one | ONE | 4
+SELECT title, drink FROM documents, sales WHERE id = 1 GROUP BY body, ROLLUP (drink);
+> title: text | drink: text
+> one | NULL
+> one | tea
+> two | NULL
+> two | tea
+SELECT title FROM documents GROUP BY ROLLUP (body);
+> ERROR 42803

@@ -188,7 +188,6 @@ INSERT INTO widened DEFAULT VALUES RETURNING id, n;
 > id: bigint | n: bigint
 > 3000000001 | 4000000001
 > INSERT 0 1
--- refused: 0A000
 ALTER SEQUENCE widened_id_seq AS bigint INCREMENT 2;
 > ALTER SEQUENCE
 

@@ -137,7 +137,6 @@ SELECT percentile_cont(n) WITHIN GROUP (ORDER BY id) FROM m;
 > ERROR 42803
 SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY name) FROM m;
 > ERROR 42883
--- refused: 0A000
 SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY id) FROM m;
 > percentile_cont: double precision[]
 > {3}
