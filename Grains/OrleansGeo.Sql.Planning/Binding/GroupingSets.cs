@@ -40,7 +40,8 @@ internal sealed class GroupingSets
     private Scope Scope => _targets.Scope;
 
     /// <summary>Tells whether a set lacks this key.</summary>
-    public bool IsOptional(GroupKey key) => AreSeveral && _positions[key] is var position && !_sets.TrueForAll(set => set.Contains(position));
+    public bool IsOptional(GroupKey key) =>
+        AreSeveral && _positions[key] is var position && !_sets.TrueForAll(set => set.Contains(position));
 
     /// <summary>Returns the key that an expression means. GROUP BY may not have it.</summary>
     public GroupKey KeyOf(Expression value, int offset) =>

@@ -1,93 +1,110 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Executes CREATE TABLE … AS in a block: it creates a table with the columns of the query, and inserts the rows.</summary>
+/// <summary>
+/// Executes CREATE TABLE … AS in a block: it creates a table with the columns of the query, and inserts the rows. Mostly the query is the
+/// source of that INSERT. If it writes, reads the past, or could notice the new table, it runs first, and the INSERT reads its result.
+/// </summary>
 /// <param name="sql">The parts of SQL.</param>
 /// <param name="request">The statement.</param>
 /// <param name="statement">Its syntax.</param>
 internal sealed class TableFromQuery(SqlServices sql, PartRequest request, CreateTableAsStatement statement)
 {
-    private const string InterimName = "table that is being filled";
-
     private int Offset => statement.Query.Offset;
 
     /// <summary>Returns the result.</summary>
     /// <param name="definition">Changes the catalog.</param>
-    /// <param name="write">Executes a write in the block.</param>
+    /// <param name="write">Executes a query or write in the block.</param>
     /// <inheritdoc cref="BlockDefinition.RunAsync" path="/exception"/>
     public async Task<SqlResult> RunAsync(BlockDefinition definition, Func<PartRequest, ValueTask<SqlResult>> write)
     {
         var draft = await definition.BeginAsync(statement);
-        var plan = await PlanAsync();
-        var columns = ColumnsOf(plan);
-        var (table, hidesSource) = TargetIn(draft.Database.Spec, plan);
-        var filled = hidesSource ? table with { Name = table.Name with { Text = InterimName } } : table;
-        var created = await definition.RunAsync(statement.Create with { Table = filled, Columns = columns, Offset = statement.Offset });
+        var query = RequestOf(new(request.Part.First, [statement.Query]));
+        var plan = (await StatementRunner.BindAsync(sql, statement.Query.AsOfSystemTime is null ? query : OutsideOfBlock(query))).Plan;
+        var (stored, exists) = FindName(draft.Database.Spec);
+
+        // A plan has no list of names if it reads the system tables.
+        var noticesTable = plan.NamedTables?.ContainsKey(stored) != false;
+        var runsFirst = noticesTable || statement.Query is not { AsOfSystemTime: null, FirstWritten: null };
+        var held = runsFirst && statement.HasData && !exists ? new HeldResult(sql.Core) : null;
+        using var rows = held?.Rows;
+        SqlResult? queried = null;
+        if (held is not null)
+        {
+            queried = await RunFirstAsync(query with { Part = query.Part with { Target = held } }, write);
+        }
+
+        // The name gets its schema, because a temporary table may hide the new one.
+        var table = statement.Create.Table with { Schema = statement.Create.Table.Name with { Text = QualifiedNames.SchemaOf(stored) } };
+        var columns = ColumnsOf(held?.Columns ?? plan.Queries[0].Columns);
+        var created = await definition.RunAsync(statement.Create with { Table = table, Columns = columns, Offset = statement.Offset });
         if (!statement.HasData || definition.Changes.IsEmpty)
         {
             return created with { Command = statement.Command };
         }
 
-        // PostgreSQL runs the query as if the table did not exist yet.
-        if (plan.ReadsDefinitions || !NamesOf(plan).SequenceEqual(NamesOf(await PlanAsync())))
-        {
-            throw SqlException.Unsupported("CREATE TABLE … AS with a query that would find the new table", Offset);
-        }
-
-        var insert = new InsertSyntax(filled, [.. columns.Select(TargetOf)], statement.Query.Query, Offset);
-        var inserted = await write(RequestOf(statement.Query with { Query = insert }));
-        if (hidesSource)
-        {
-            await definition.RunAsync(new AlterTableStatement(filled, IfExists: false, [new TableAction.Rename(table.Name)]));
-        }
-
+        var insert = new InsertSyntax(table, [.. columns.Select(TargetOf)], held is null ? statement.Query.Query : AllHeldRows(), Offset);
+        var inserted = await write(RequestOf(new(request.Part.First, [statement.Query with { Query = insert }]) { Source = held }));
+        queried ??= inserted;
         return created with
         {
             Command = "SELECT",
             RowCount = inserted.RowCount,
-            Sequences = inserted.Sequences,
-            Warnings = inserted.Warnings,
-            Settings = inserted.Settings,
+            Notices = created.Notices.AddRange(queried.Notices),
+            Sequences = queried.Sequences,
+            Warnings = queried.Warnings,
+            Settings = queried.Settings,
         };
 
         static TargetSyntax TargetOf(ColumnDefinition column) => new(column.Name, HasField: false);
     }
 
-    private static IEnumerable<string> NamesOf(PartPlan plan) => plan.Tables.Select(static table => table.Spec.Name);
-
-    // The name gets its schema, because a temporary table may hide the new one. A new temporary table often hides its own source, so it
-    // gets its name after its rows.
-    private (TableSyntax Name, bool HidesSource) TargetIn(DatabaseSpec database, PartPlan plan)
+    // A read of the past sees neither the rows nor the definitions of the transaction.
+    private static PartRequest OutsideOfBlock(PartRequest query)
     {
-        var (name, view) = (statement.Create.Table, request.Scope.View);
+        var part = query.Scope.Fork();
+        part.Schema.ForgetTables();
+        part.Schema.Draft = null;
+        return query with { Scope = part };
+    }
+
+    private async Task<SqlResult> RunFirstAsync(PartRequest query, Func<PartRequest, ValueTask<SqlResult>> runInBlock)
+    {
+        if (statement.Query.AsOfSystemTime is null)
+        {
+            return await runInBlock(query);
+        }
+
+        var past = OutsideOfBlock(query);
+        var done = await AutocommitRunner.RunAsync(sql, past);
+        request.Scope.Join([past.Scope]);
+        return done.Value?.Items[0] ?? throw new StoreFailedException(done.Error!);
+    }
+
+    private (string Stored, bool Exists) FindName(DatabaseSpec database)
+    {
+        var view = request.Scope.View;
         var catalog = new DefinitionCatalog(database with { Schemas = DatabaseSchemas.In(view, database.Name) }, view)
         {
             Connection = request.Whole.Sql.Connection,
         };
-        var stored = catalog.NewNameOf(name);
-        var hidesSource = statement.HasData && TemporaryNames.IsTable(stored) && !catalog.HasRelation(stored)
-            && NamesOf(plan).Any(source => QualifiedNames.LocalOf(source) == name.Name.Text);
-        return (name with { Schema = name.Name with { Text = QualifiedNames.SchemaOf(stored) } }, hidesSource);
+        var stored = catalog.NewNameOf(statement.Create.Table);
+        return (stored, catalog.HasRelation(stored));
     }
 
-    private PartRequest RequestOf(QueryStatement query) =>
-        request with { Part = new(request.Part.First, [query]) { Inner = request.Part.Inner } };
+    private PartRequest RequestOf(ScriptPart part) => request with { Part = part with { Inner = request.Part.Inner } };
 
-    private async Task<PartPlan> PlanAsync()
+    private SelectSyntax AllHeldRows() => new([new(new StarSyntax([], Offset), null)], Offset)
     {
-        if (statement.Query is not { AsOfSystemTime: null, FirstWritten: null })
-        {
-            throw SqlException.Unsupported("CREATE TABLE … AS with AS OF SYSTEM TIME, or with writes in WITH", Offset);
-        }
+        From = new TableSyntax(Schema: null, new(HeldResult.Name, IsQuoted: true, Offset), Offset),
+    };
 
-        return (await StatementRunner.BindAsync(sql, RequestOf(statement.Query))).Plan;
-    }
-
-    private ImmutableArray<ColumnDefinition> ColumnsOf(PartPlan plan)
+    private ImmutableArray<ColumnDefinition> ColumnsOf(ImmutableArray<PlanColumn> columns)
     {
-        var (columns, names) = (plan.Queries[0].Columns, statement.Names);
+        var names = statement.Names;
         if (names.Length > columns.Length)
         {
             throw new SqlException(SqlStates.SyntaxError, "too many column names were specified", names[columns.Length].Offset);

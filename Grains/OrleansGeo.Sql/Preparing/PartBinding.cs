@@ -363,6 +363,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         new(node.View, request.Database, OldestOf(bound) ?? node.IndexedAt ?? HlcTimestamp.Max, node.CallerRegion, Path)
         {
             Past = past,
+            Held = part.Source?.AsTable(),
             Transitions = Transitions?.Names,
         };
 }

@@ -18,6 +18,12 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>The parameters of its template that must be literals again, because an index depends on their values.</summary>
     public ImmutableArray<int> NeededLiterals { get; init; } = [];
 
+    /// <summary>Null unless its query gives its rows to a later statement instead of the client.</summary>
+    public HeldResult? Target { get; init; }
+
+    /// <summary>The rows of an earlier statement that it can read as a table, or null.</summary>
+    public HeldResult? Source { get; init; }
+
     /// <summary>True if it changes the schema, and has other statements or code that must commit with that change.</summary>
     public bool NeedsDraft { get; init; }
 

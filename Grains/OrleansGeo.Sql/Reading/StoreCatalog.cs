@@ -44,6 +44,9 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     /// <summary>Null unless the statements belong to a trigger with transition tables.</summary>
     public TransitionNames? Transitions { get; init; }
 
+    /// <summary>The table of a <see cref="HeldResult"/>, or null.</summary>
+    public SystemTable? Held { get; init; }
+
     private ObjectGraph Objects => field ??= ObjectGraph.Of(view, database);
 
     /// <summary>Returns a catalog that only finds the tables that the names of a connection mean.</summary>
@@ -118,7 +121,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 
-    public SystemTable? FindTransitionTable(string name) => Transitions?.Find(name);
+    public SystemTable? FindTransitionTable(string name) => Held?.Name == name ? Held : Transitions?.Find(name);
 
     // A kept plan must be made again when an object changes that a temporary one relies on, so that is named too.
     private TableDescriptor? Use(string name, TableDescriptor? record)

@@ -10,7 +10,8 @@ internal static class CodeRules
     {
         DefinitionStatement { Changes: true } definition when !DefinitionRunner.IsTransactional(definition) => new(
             SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, so no function or DO can execute it"),
-        QueryStatement { Copy: not null } or QueryStatement { Cursor: not null } or QueryStatement { AsOfSystemTime: not null } =>
+        QueryStatement { Copy: not null } or QueryStatement { Cursor: not null } or QueryStatement { AsOfSystemTime: not null }
+            or CreateTableAsStatement { Query.AsOfSystemTime: not null } =>
             SqlException.Unsupported("COPY, a cursor or AS OF SYSTEM TIME in a function or DO"),
         SessionStatement.Set or SessionStatement.ResetAll or SessionStatement.Show { Name: not null } or SessionStatement.LockTable => null,
         ShowStatement or TransactionStatement or SessionStatement =>

@@ -283,7 +283,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         _memory.MayWait = query.MayWait;
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
-        var cursor = run.Request.Part.Inner?.Cursor?.Rows;
+        var cursor = run.Request.Part.Target?.Rows ?? run.Request.Part.Inner?.Cursor?.Rows;
         var sink = new StoreSink(run, _thread, _transaction, this);
         var before = _routines is not null || query.Needs.HasFlag(StatementNeeds.ChangesSettings) ? Session.Mark : (SessionMark?)null;
         Stack?.Session.HasSetSequence |= query.SetsSequences;
@@ -351,6 +351,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private IResultRows RowsOf(PreparedQuery query, ResultShape shape) => (query.Copy, run.Request.Whole.Sql.Connection) switch
     {
+        _ when run.Request.Part.Target is { } held => held.Begin(query.Columns),
         _ when run.Request.Part.Inner is { } inner => inner,
         ({ } copy, _) => new CopyRows(copy, _context),
         _ when run.Request.Part.Cursor is not null => new DeclaredRows(shape, query.Settings),

@@ -3,7 +3,7 @@ using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 
-/// <summary>Tests the limits of CREATE TABLE … AS. The script tables-from-queries.sql compares the rest with PostgreSQL.</summary>
+/// <summary>Tests CREATE TABLE … AS on the past and on many rows. The script tables-from-queries.sql has the rest.</summary>
 public sealed class TableFromQueryTests
 {
     [Fact]
@@ -17,21 +17,31 @@ public sealed class TableFromQueryTests
     }
 
     [Fact]
-    [Long]
-    public void It_is_refused_where_it_would_not_be_whole_or_would_read_its_own_table()
+    public void A_table_can_get_the_rows_and_columns_of_the_past()
     {
         var story = new LockStory();
-        Ok(story.Host.Define("CREATE SCHEMA s"));
-        string[] refused =
-        [
-            "SET search_path = s, public; CREATE TABLE items AS TABLE items",
-            "CREATE TABLE t AS SELECT tablename::text FROM pg_tables",
-            "CREATE TABLE t AS SELECT * FROM items AS OF SYSTEM TIME '-1s'",
-            "CREATE TABLE t AS WITH gone AS (DELETE FROM items RETURNING id) TABLE gone",
-        ];
+        story.Host.RunFor(20_000);
+        Ok(story.Host.Define("DELETE FROM items WHERE id > 1; ALTER TABLE items RENAME n TO m"));
+        const string Past = "SELECT id, n FROM items AS OF SYSTEM TIME '-15s'";
 
-        Assert.All(refused, text => Assert.Equal("0A000", story.Send(story.Connect(1), text)));
-        Assert.Equal("0A000", story.Host.Define(refused[^1]).State());
-        Assert.Equal(("0; 0; 0; 0", "42P01"), (story.Values(), story.Host.Define("TABLE t").State()));
+        Ok(story.Host.Define($"CREATE TABLE a AS {Past}"));
+        story.Send(story.Connect(7), $"BEGIN; DELETE FROM items; CREATE TABLE b AS {Past}; COMMIT");
+
+        Assert.Equal("4 4 0", story.Host.Define("SELECT (SELECT count(n) FROM a), (SELECT count(n) FROM b), count(*) FROM items").Text());
+    }
+
+    [Fact]
+    [Long]
+    public void A_query_that_runs_first_can_have_more_rows_than_a_result()
+    {
+        var story = new LockStory();
+        var connection = story.Connect(1);
+
+        story.Send(connection, """
+            CREATE TABLE t AS SELECT i, repeat('x', 5000) || i AS filler FROM generate_series(1, 4000) i,
+                pg_tables WHERE tablename = 'items'
+            """);
+
+        Assert.Equal("4000", story.Send(connection, "SELECT count(DISTINCT i) FROM t WHERE substr(filler, 5001) = i::text"));
     }
 }

@@ -17,6 +17,9 @@ public sealed class GatewayCallTests
     [InlineData("WITH u AS (SELECT id FROM users WHERE @(id)) SELECT * FROM u WHERE (SELECT u.id) > 1 LIMIT 1", "0 1 2")]
     [InlineData("SELECT * FROM users u, LATERAL (SELECT pg_sleep(u.id) FROM posts WHERE author = u.id) p LIMIT 2", "0 0")]
     [InlineData("WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE @(n)) SELECT * FROM r WHERE n = 3 LIMIT 1", "1 2")]
+    [InlineData("SELECT FROM users u JOIN users v ON @(u.id) AND v.id = u.id + 1 LIMIT 2", "0 1")]
+    [InlineData("SELECT v.name FROM users u LEFT JOIN users v ON @(u.id) AND v.id = u.id - 1 ORDER BY u.id LIMIT 3", "1 2")]
+    [InlineData("SELECT v.name FROM users u FULL JOIN users v ON v.id = u.id AND @(u.id) LIMIT 2", "0 1")]
     [InlineData("UPDATE users SET age = @(id)::int, name = @(id + 10)::text || id WHERE id < 2", "10 0 11 1")]
     public async Task A_function_with_effects_is_called_row_by_row_and_never_ahead(string sql, string arguments)
     {
@@ -31,14 +34,6 @@ public sealed class GatewayCallTests
         await Assert.ThrowsAsync<SqlException>(() => _engine.RunAsync("SELECT pg_sleep(id), 1 / (id - 1) FROM users"));
 
         Assert.Equal("0 1", Called());
-    }
-
-    [Fact]
-    public void The_condition_of_a_join_cannot_have_effects()
-    {
-        var error = Assert.Throws<SqlException>(() => _engine.Prepare(Expand("SELECT FROM users u JOIN posts ON @(u.id) LIMIT 1")));
-
-        Assert.Equal(SqlStates.FeatureNotSupported, error.State);
     }
 
     private static string Expand(string sql) => string.Concat(sql.Split('@').Select(static (piece, i) =>

@@ -3,8 +3,10 @@ using OrleansGeo.Sql.Procedures;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The rows of a cursor in code. Full pages go to a file, if the node has a disk for that.</summary>
-internal sealed class CursorRows(GatewayServices core, CodeState state) : IDisposable
+/// <summary>The rows of a cursor in code, or of a <see cref="HeldResult"/>. Full pages go to a file, if the node has a disk.</summary>
+/// <param name="core">The gateway.</param>
+/// <param name="state">The code to which the memory is charged, or null.</param>
+internal sealed class CursorRows(GatewayServices core, CodeState? state) : IDisposable
 {
     private const long PageBytes = 4L << 20;
 
@@ -26,7 +28,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
     public void Add(SqlValue[] row)
     {
         var bytes = MemoryBudget.BytesOf(row);
-        state.Reserve(bytes);
+        state?.Reserve(bytes);
         _last.Add(row);
         (Count, _lastBytes) = (Count + 1, _lastBytes + bytes);
     }
@@ -38,7 +40,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
         _last.ForEach(row => _codec.Write(page, row));
 
         // A cursor with a file has one of its pages in memory.
-        state.Reserve(_file is null ? PageBytes : 0);
+        state?.Reserve(_file is null ? PageBytes : 0);
         _pages.Add((_file ??= new(core.SpillQuota, core.Host.Metrics)).Write(page.Written));
         _firstRows.Add(FirstOfLast);
         ClearLast();
@@ -65,7 +67,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
     public void Dispose()
     {
         ClearLast();
-        state.Reserve(_file is null ? 0 : -PageBytes);
+        state?.Reserve(_file is null ? 0 : -PageBytes);
         _file?.Dispose();
         _pages.Clear();
         _firstRows.Clear();
@@ -74,7 +76,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
 
     private void ClearLast()
     {
-        state.Reserve(-_lastBytes);
+        state?.Reserve(-_lastBytes);
         _last.Clear();
         _lastBytes = 0;
     }
@@ -83,7 +85,7 @@ internal sealed class CursorRows(GatewayServices core, CodeState state) : IDispo
     {
         var (bytes, rows) = (new byte[_pages[number].Length], new List<SqlValue[]>());
         _file!.Read(_pages[number], bytes);
-        state.Context.WorkBytes += PageBytes;
+        state?.Context.WorkBytes += PageBytes;
         for (var reader = new CodecReader(bytes); reader.Remaining > 0;)
         {
             rows.Add(_codec.Read(ref reader));

@@ -217,7 +217,7 @@ SELECT count(id) FROM (SELECT b.id FROM keys a LEFT JOIN keys b ON b.id = a.id A
 > 3
 SELECT count(*) FROM held_keys; SELECT pg_advisory_unlock_all();
 > count: bigint
-> 0
+> 3
 > pg_advisory_unlock_all: void
 > ''
 SELECT count(*) FROM (SELECT FROM keys a FULL JOIN keys b ON b.id = a.id AND pg_try_advisory_lock(a.id + b.id) LIMIT 4) s;

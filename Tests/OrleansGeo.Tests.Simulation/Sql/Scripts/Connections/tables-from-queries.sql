@@ -141,3 +141,49 @@ SELECT 1 INTO chosen;
 > ERROR 42P07
 SELECT * FROM (SELECT 1 INTO nested) s;
 > ERROR 42601
+
+-- The query runs as if the table did not exist yet, and it may write.
+CREATE SCHEMA early; CREATE TABLE stock (id serial, n int); INSERT INTO stock (n) VALUES (1), (2), (3);
+> CREATE SCHEMA
+> CREATE TABLE
+> INSERT 0 3
+CREATE TABLE early.listed AS SELECT tablename::text FROM pg_tables
+    WHERE schemaname = 'early' OR tablename = 'stock';
+> SELECT 1
+TABLE early.listed;
+> tablename: text
+> stock
+CREATE TABLE sold AS WITH gone AS (DELETE FROM stock WHERE n < 3 RETURNING *), added AS (INSERT INTO stock (n) VALUES (9)) TABLE gone;
+> SELECT 2
+TABLE sold; TABLE stock; SELECT lastval();
+> id: integer | n: integer
+> 1 | 1
+> 2 | 2
+> id: integer | n: integer
+> 3 | 3
+> 4 | 9
+> lastval: bigint
+> 4
+CREATE TABLE IF NOT EXISTS sold AS WITH gone AS (DELETE FROM stock RETURNING *) TABLE gone;
+> CREATE TABLE AS
+CREATE TABLE empty_sold AS WITH gone AS (DELETE FROM stock RETURNING *) TABLE gone WITH NO DATA;
+> CREATE TABLE AS
+CREATE TABLE twice AS WITH gone AS (DELETE FROM stock RETURNING *) SELECT id, id FROM gone;
+> ERROR 42701
+WITH raised AS (UPDATE stock SET n = n + 1 RETURNING n) SELECT sum(n) INTO total FROM raised;
+> SELECT 1
+DO $$ DECLARE k int := 4; BEGIN CREATE TABLE in_code AS WITH gone AS (DELETE FROM stock WHERE n = k RETURNING id) TABLE gone; END $$;
+> DO
+TABLE total; TABLE in_code; TABLE stock;
+> sum: bigint
+> 14
+> id: integer
+> 3
+> id: integer | n: integer
+> 4 | 10
+SET search_path = early, public; CREATE TABLE stock AS SELECT n + 1 AS n FROM stock; TABLE stock; RESET search_path;
+> SET
+> SELECT 1
+> n: integer
+> 11
+> RESET
