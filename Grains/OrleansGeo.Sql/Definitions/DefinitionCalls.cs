@@ -48,9 +48,14 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
             return FieldOf(field, arguments[0], _catalog);
         }
 
+        if (call is SequenceValue { Arguments: [] } current)
+        {
+            return ReadCurrent(current);
+        }
+
         if (call is SequenceValue)
         {
-            return call.Arguments.IsEmpty ? ReadCurrent((SequenceValue)call) : await SetAsync(call.Link, arguments);
+            return await SetAsync(call.Link, arguments);
         }
 
         if (_numbers.GetValueOrDefault(call.Link) is not { Count: > 0 })
