@@ -1,54 +1,11 @@
 namespace OrleansGeo.Primitives;
 
-/// <summary>The type of a column. The numbers are stored; they never change.</summary>
-public enum DatumType : byte
-{
-    /// <summary>The type of null, which every column type allows.</summary>
-    None = 0,
-
-    /// <summary>Unicode text.</summary>
-    String = 1,
-
-    /// <summary>A signed integer of 64 bits.</summary>
-    Int64 = 2,
-
-    /// <summary>An IEEE 754 double. Minus zero equals zero. NaN equals itself, and is above all other values.</summary>
-    Float64 = 3,
-
-    /// <summary>
-    /// A decimal of at most 96 bits and 28 digits after the point, unless it is <see cref="Datum.IsLongDecimal">long</see>. Trailing zeros
-    /// are kept but do not affect equality.
-    /// </summary>
-    Decimal = 4,
-
-    /// <summary>True or false.</summary>
-    Bool = 5,
-
-    /// <summary>A UUID (RFC 9562).</summary>
-    Uuid = 6,
-
-    /// <summary>A UTC time in the years 1 to 9999, in nanoseconds.</summary>
-    Timestamp = 7,
-
-    /// <summary>Arbitrary bytes.</summary>
-    Bytes = 8,
-
-    /// <summary>A JSON value, as a text in the <see cref="ValueForm"/> of its column. Texts with the same value are equal.</summary>
-    Json = 9,
-
-    /// <summary>A day of the calendar in the years 1 to 9999.</summary>
-    Date = 10,
-
-    /// <summary>A date with a time of day, in nanoseconds. It has no time zone, so it is not an instant.</summary>
-    DateTime = 11,
-}
-
 /// <summary>
 /// The value of one column: null, or a value of one <see cref="DatumType"/>. Immutable. Equal numbers and equal JSON can differ in their
 /// <see cref="ValueForm">spelling</see>. <see cref="CompareTo"/> defines the order for keys, indexes and conditions. <c>default</c> is
 /// null.
 /// </summary>
-public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
+public readonly partial struct Datum : IEquatable<Datum>, IComparable<Datum>
 {
     /// <summary>The earliest time, 0001-01-01T00:00:00Z, in seconds since 1970.</summary>
     public const long UnixSecondsMin = -62_135_596_800;
@@ -154,9 +111,6 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
     /// <summary>Creates a boolean value.</summary>
     public static Datum FromBool(bool value) => new(DatumType.Bool, null, value ? 1 : 0);
-
-    /// <summary>Creates a UUID value.</summary>
-    public static Datum FromUuid(Guid value) => new(DatumType.Uuid, value, 0);
 
     /// <summary>
     /// Creates a time from the seconds since 1970 UTC and the nanoseconds after that second. Values outside the years 1 to 9999, or outside
@@ -314,9 +268,6 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The boolean.</summary>
     public bool AsBool() => Of(DatumType.Bool)._number != 0;
 
-    /// <summary>The UUID.</summary>
-    public Guid AsUuid() => (Guid)Of(DatumType.Uuid)._object!;
-
     /// <summary>The time: seconds since 1970 UTC, and nanoseconds after that second. An infinity gives the first or last time.</summary>
     public (long UnixSeconds, int Nanos) AsTimestamp() => Of(DatumType.Timestamp).FiniteTime;
 
@@ -358,11 +309,9 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
         return _type switch
         {
-            DatumType.String => string.Equals((string?)_object, (string?)other._object, StringComparison.Ordinal),
             DatumType.Json => AsJson() == other.AsJson() || CanonicalJson.Of(AsJson()) == CanonicalJson.Of(other.AsJson()),
             DatumType.Bytes => ((byte[])_object!).AsSpan().SequenceEqual((byte[])other._object!),
-            DatumType.Uuid => (Guid)_object! == (Guid)other._object!,
-            _ => true,
+            _ => Equals(_object, other._object),
         };
     }
 

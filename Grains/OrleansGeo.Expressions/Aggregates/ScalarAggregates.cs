@@ -16,13 +16,8 @@ internal static class ScalarAggregates
         catalog.AddAggregate("string_agg", [SqlType.Text, SqlType.Text], SqlType.Text, _ => new JoinState(isBytea: false));
         catalog.AddAggregate("string_agg", [SqlType.Bytea, SqlType.Bytea], SqlType.Bytea, _ => new JoinState(isBytea: true));
         AddSums(catalog);
-        SqlType[] ordered =
-        [
-            SqlType.SmallInt, SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric, SqlType.Text, SqlType.Char,
-            SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval, SqlType.Oid, SqlType.AnyArray,
-            SqlType.Citext, SqlType.Money, SqlType.Inet, SqlType.AnyEnum,
-        ];
-        foreach (var type in ordered)
+        var ordered = ScalarTypes.All.Where(static one => one.HasMinAndMax).Select(static one => new SqlType(one.Kind));
+        foreach (var type in ordered.Append(SqlType.AnyArray).Append(SqlType.AnyEnum))
         {
             // Equal values can differ in their text. PostgreSQL keeps the last one, but the first of char(n).
             var keepsFirst = type == SqlType.Char;

@@ -35,10 +35,10 @@ internal sealed class FunctionCatalog
         FormatFunction.AddTo(this);
         ByteFunctions.AddTo(this);
         DigestFunctions.AddTo(this);
-        UuidFunctions.AddTo(this);
-        CitextFunctions.AddTo(this);
-        NetworkFunctions.AddTo(this);
-        MoneyFunctions.AddTo(this);
+        foreach (var type in ScalarTypes.All)
+        {
+            type.AddFunctions?.Invoke(this);
+        }
 
         // Times, JSON and arrays.
         TimeOperators.AddTo(this);

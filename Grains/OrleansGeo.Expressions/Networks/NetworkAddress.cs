@@ -4,8 +4,10 @@ namespace OrleansGeo.Expressions;
 /// <param name="Number">The address. One of IPv4 has only the low 32 bits.</param>
 /// <param name="Width">The bits of the address.</param>
 /// <param name="MaskLength">The leading bits that name the network.</param>
-internal sealed record NetworkAddress(UInt128 Number, int Width, int MaskLength)
+internal sealed record NetworkAddress(UInt128 Number, int Width, int MaskLength) : ITypedValue
 {
+    TypeKind ITypedValue.Kind => TypeKind.Inet;
+
     public const int V4 = 32;
     public const int V6 = 128;
 

@@ -6,6 +6,9 @@ namespace OrleansGeo.Expressions;
 /// <param name="IsDeclared">Whether all stored values fit <paramref name="Sql"/> exactly.</param>
 internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclared)
 {
+    private static readonly Dictionary<DatumType, SqlType> s_widest = ScalarTypes.All.Where(static one => one.IsWidest)
+        .Select(static one => new SqlType(one.Kind)).ToDictionary(static type => type.Behavior.Storage);
+
     /// <summary>The type with its domain. The conversions here ignore that, because its constraints are checks of a row.</summary>
     public SqlType WithDomain { get; private init; } = Sql;
 
@@ -35,7 +38,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     public StoredType Element => Declared(Sql.Element!);
 
     /// <summary>Returns the type of a column that has no declared type.</summary>
-    public static StoredType Of(DatumType storage) => new(storage, WidestOf(storage), IsDeclared: false);
+    public static StoredType Of(DatumType storage) => new(storage, s_widest.GetValueOrDefault(storage, SqlType.Text), IsDeclared: false);
 
     /// <summary>Returns the type of a column that is declared with a type.</summary>
     /// <exception cref="SqlException">No column can have this type.</exception>
@@ -139,21 +142,6 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
 
     /// <summary>Returns the greatest stored value that SQL sees as equal to a result of <see cref="TryStore"/>.</summary>
     public Datum LastOf(Datum least) => HasNanoseconds && !least.IsNull ? StoredScalars.LastNanosecondOf(least) : least;
-
-    private static SqlType WidestOf(DatumType storage) => storage switch
-    {
-        DatumType.Int64 => SqlType.BigInt,
-        DatumType.Float64 => SqlType.Double,
-        DatumType.Decimal => SqlType.Numeric,
-        DatumType.Bool => SqlType.Boolean,
-        DatumType.Uuid => SqlType.Uuid,
-        DatumType.Timestamp => SqlType.TimestampTz,
-        DatumType.DateTime => SqlType.Timestamp,
-        DatumType.Date => SqlType.Date,
-        DatumType.Bytes => SqlType.Bytea,
-        DatumType.Json => SqlType.Jsonb,
-        _ => SqlType.Text,
-    };
 
     private Datum? DatumOf(SqlValue value)
     {

@@ -84,35 +84,18 @@ internal static class BuiltInObjects
             .Select(row => row with { Name = NameLength.Truncate(row.Name), Definition = type });
     }
 
-    private static IEnumerable<BuiltInType> ListScalars()
-    {
-        (SqlType Type, long Input, long Receive)[] joined =
-        [
-            (SqlType.Unknown, 109, 2416), (SqlType.Boolean, 1242, 2436), (SqlType.SmallInt, 38, 2404), (SqlType.Integer, 42, 2406),
-            (SqlType.BigInt, 460, 2408), (SqlType.Real, 200, 2424), (SqlType.Double, 214, 2426), (SqlType.Text, 46, 2414),
-            (SqlType.VarChar, 1046, 2432), (SqlType.Char, 1044, 2430), (SqlType.Bytea, 1244, 2412), (SqlType.RegType, 2220, 2454),
-            (SqlType.Oid, 1798, 2418), (SqlType.Xid, 50, 2440), (SqlType.RegClass, 2218, 2452), (SqlType.RegNamespace, 4084, 4087),
-            (SqlType.RegProc, 44, 2444), (SqlType.RegProcedure, 2212, 2446), (SqlType.Identifier, 34, 2422), (SqlType.Letter, 1245, 2434),
-            (SqlType.Int2Vector, 40, 2410), (SqlType.OidVector, 54, 2420), (SqlType.Citext, 16_002, 16_003),
-        ];
-        (SqlType Type, long Input, long Receive)[] separated =
-        [
-            (SqlType.Numeric, 1701, 2460), (SqlType.Uuid, 2952, 2961), (SqlType.Date, 1084, 2468), (SqlType.Time, 1143, 2470),
-            (SqlType.Timestamp, 1312, 2474), (SqlType.TimestampTz, 1150, 2476), (SqlType.Interval, 1160, 2478),
-            (SqlType.Jsonb, 3806, 3805), (SqlType.Json, 321, 323), (SqlType.Void, 2298, 3120), (SqlType.Record, 2290, 2402),
-            (SqlType.Inet, 910, 2496), (SqlType.Cidr, 1267, 2498), (SqlType.Money, 886, 2492),
-        ];
-        return joined.Select(one => Describe(one.Type, one.Input, one.Receive, ""))
-            .Concat(separated.Select(one => Describe(one.Type, one.Input, one.Receive, "_")));
-    }
+    private static IEnumerable<BuiltInType> ListScalars() =>
+    [
+        .. ScalarTypes.All.Select(static one => Describe(new(one.Kind), one.Io)),
+        Describe(SqlType.Int2Vector, ("int2vector", 40, 2410)), Describe(SqlType.OidVector, ("oidvector", 54, 2420)),
+    ];
 
-    private static BuiltInType Describe(SqlType type, long input, long receive, string separator)
+    private static BuiltInType Describe(SqlType type, (string Prefix, int Input, int Receive) io)
     {
-        var name = (type.Kind == TypeKind.Money ? "cash" : type.ShortName) + separator;
         var modifier = TakesModifiers(type) ? ModifierParameters : "";
         return new(
-            TypeNames.Oid(type), type.ShortName, type, new(input, $"{name}in", $"cstring{modifier}", type.Name),
-            new(receive, $"{name}recv", $"internal{modifier}", type.Name))
+            TypeNames.Oid(type), type.ShortName, type, new(io.Input, $"{io.Prefix}in", $"cstring{modifier}", type.Name),
+            new(io.Receive, $"{io.Prefix}recv", $"internal{modifier}", type.Name))
         {
             ElementOid = type.IsVector ? TypeNames.Oid(type.Element!) : 0,
             ArrayOid = type.IsVector ? 0 : TypeNames.Oid(type.ToArray()),

@@ -55,7 +55,7 @@ internal static class TimeUses
         TypeKind.Date or TypeKind.Timestamp => TimeUse.DateOutput,
         TypeKind.TimestampTz => TimeUse.DateOutput | TimeUse.Zone,
         TypeKind.Interval => TimeUse.IntervalText,
-        <= TypeKind.Cidr or TypeKind.Enum or (>= TypeKind.RegType and <= TypeKind.Void) => TimeUse.None,
+        <= TypeKind.Void or TypeKind.Enum => TimeUse.None,
 
         // Any other type may contain times.
         _ => TimeUse.All,

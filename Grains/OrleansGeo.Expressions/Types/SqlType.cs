@@ -1,85 +1,5 @@
 namespace OrleansGeo.Expressions;
 
-internal enum TypeKind
-{
-    /// <summary>A literal or NULL that gets its type from its use. The value is its text.</summary>
-    Unknown,
-    Boolean,
-    SmallInt,
-    Integer,
-    BigInt,
-    Real,
-    Double,
-    Numeric,
-    Text,
-    VarChar,
-    Char,
-    Bytea,
-    Uuid,
-    Date,
-    Time,
-    Timestamp,
-    TimestampTz,
-    Interval,
-    Jsonb,
-
-    /// <summary>The value is its text.</summary>
-    Json,
-
-    /// <summary>A text that is compared without its case.</summary>
-    Citext,
-
-    /// <summary>The value is that of a numeric with at most two decimals.</summary>
-    Money,
-
-    /// <summary>The value is a <see cref="NetworkAddress"/>, as for <see cref="Cidr"/>.</summary>
-    Inet,
-    Cidr,
-
-    /// <summary>The result of pg_typeof.</summary>
-    RegType,
-
-    // No column can have the kinds from RegType to Void. They occur in the system tables.
-
-    /// <summary>The value is a number from 0 to 2^32 - 1, as for <see cref="Xid"/> and the kinds that begin with Reg.</summary>
-    Oid,
-    Xid,
-
-    /// <summary>The value also has the name of the relation, as its reference.</summary>
-    RegClass,
-    RegNamespace,
-    RegProc,
-    RegProcedure,
-
-    /// <summary>A text of at most 63 bytes.</summary>
-    Name,
-
-    /// <summary>The type "char". The value is a text of at most one ASCII character.</summary>
-    Letter,
-
-    /// <summary>The result of a function that returns nothing. The value is an empty text.</summary>
-    Void,
-
-    /// <summary>A row as a value, which is a <see cref="RecordValue"/>. No column can have this kind.</summary>
-    Record,
-    Array,
-
-    /// <summary>A type of CREATE TYPE. The value is its label.</summary>
-    Enum,
-
-    // The kinds below occur only in the signatures of functions.
-
-    /// <summary>A type of PostgreSQL that OrleansGeo lacks. Its overloads can make a call with an unknown literal ambiguous.</summary>
-    Absent,
-    Any,
-    AnyElement,
-    AnyNonArray,
-    AnyArray,
-    AnyEnum,
-    AnyCompatible,
-    AnyCompatibleArray,
-}
-
 /// <summary>A type with its modifiers. It compares, hashes, parses and formats values, none of which may be null.</summary>
 internal sealed record SqlType(TypeKind Kind)
 {
@@ -210,7 +130,7 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>The type with neither modifiers nor a collation, as functions and parameters have it.</summary>
     public SqlType Plain => WithoutModifiers.WithCollation(null);
 
-    /// <summary>The text in the definition of a column, with its collation or its whole <see cref="Definition"/>.</summary>
+    /// <summary>The text that shows the type of a column, with its collation or its whole <see cref="Definition"/>.</summary>
     public string Declaration => this switch
     {
         { Definition: EnumType labels, Element: not null } => labels.ArrayDeclaration,

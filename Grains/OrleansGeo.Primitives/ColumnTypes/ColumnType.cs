@@ -2,6 +2,49 @@ using System.Text.Json;
 
 namespace OrleansGeo.Primitives;
 
+/// <summary>The type of a column. The numbers are stored; they never change.</summary>
+public enum DatumType : byte
+{
+    /// <summary>The type of null, which every column type allows.</summary>
+    None = 0,
+
+    /// <summary>Unicode text.</summary>
+    String = 1,
+
+    /// <summary>A signed integer of 64 bits.</summary>
+    Int64 = 2,
+
+    /// <summary>An IEEE 754 double. Minus zero equals zero. NaN equals itself, and is above all other values.</summary>
+    Float64 = 3,
+
+    /// <summary>
+    /// A decimal of at most 96 bits and 28 digits after the point, unless it is <see cref="Datum.IsLongDecimal">long</see>. Trailing zeros
+    /// are kept but do not affect equality.
+    /// </summary>
+    Decimal = 4,
+
+    /// <summary>True or false.</summary>
+    Bool = 5,
+
+    /// <summary>A UUID (RFC 9562).</summary>
+    Uuid = 6,
+
+    /// <summary>A UTC time in the years 1 to 9999, in nanoseconds.</summary>
+    Timestamp = 7,
+
+    /// <summary>Arbitrary bytes.</summary>
+    Bytes = 8,
+
+    /// <summary>A JSON value, as a text in the <see cref="ValueForm"/> of its column. Texts with the same value are equal.</summary>
+    Json = 9,
+
+    /// <summary>A day of the calendar in the years 1 to 9999.</summary>
+    Date = 10,
+
+    /// <summary>A date with a time of day, in nanoseconds. It has no time zone, so it is not an instant.</summary>
+    DateTime = 11,
+}
+
 /// <summary>One type of columns: the order of its values, and their forms as text, as JSON, in rows and in keys.</summary>
 public abstract class ColumnType
 {

@@ -53,3 +53,12 @@ internal sealed class UuidType() : ColumnType(DatumType.Uuid)
     internal override Datum DecodeKey(ref ReadOnlySpan<byte> source, byte tag) =>
         Datum.FromUuid(new Guid(Take(ref source, 16), bigEndian: true));
 }
+
+public readonly partial struct Datum
+{
+    /// <summary>Creates a UUID value.</summary>
+    public static Datum FromUuid(Guid value) => new(DatumType.Uuid, value, 0);
+
+    /// <summary>The UUID.</summary>
+    public Guid AsUuid() => (Guid)Of(DatumType.Uuid)._object!;
+}

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using OrleansGeo.Primitives;
 
@@ -25,13 +24,10 @@ internal sealed class SpillCodec
         Text,
         Array,
         Record,
-        Bytea,
-        Uuid,
-        Interval,
-        Jsonb,
         SentJson,
-        Address,
-        LargeNumeric,
+
+        /// <summary>Its <see cref="TypeKind"/> follows.</summary>
+        Typed,
 
         /// <summary>Its scale is added to this number.</summary>
         SmallNumeric,
@@ -65,23 +61,18 @@ internal sealed class SpillCodec
         _ when Numeric.ScaleIfSmall(value) is >= 0 and var scale => (Form)((int)Form.SmallNumeric + scale),
         SqlValue[] => Form.Array,
         RecordValue => Form.Record,
-        byte[] => Form.Bytea,
-        UInt128 => Form.Uuid,
-        Interval => Form.Interval,
-        Jsonb json => json.SentText is null ? Form.Jsonb : Form.SentJson,
-        NetworkAddress => Form.Address,
-        _ => Form.LargeNumeric,
+        Jsonb { SentText: not null } => Form.SentJson,
+        _ => Form.Typed,
     };
 
-    private static TypeBehavior BehaviorOf(Form form) => form switch
+    private static TypeKind KindOf(SqlValue value) => value.Reference switch
     {
-        Form.Bytea => SqlType.Bytea.Behavior,
-        Form.Uuid => SqlType.Uuid.Behavior,
-        Form.Interval => SqlType.Interval.Behavior,
-        Form.Jsonb => SqlType.Jsonb.Behavior,
-        Form.Address => SqlType.Inet.Behavior,
-        Form.LargeNumeric => SqlType.Numeric.Behavior,
-        _ => throw new UnreachableException(),
+        byte[] => TypeKind.Bytea,
+        UInt128 => TypeKind.Uuid,
+        Interval => TypeKind.Interval,
+        Jsonb => TypeKind.Jsonb,
+        ITypedValue typed => typed.Kind,
+        _ => TypeKind.Numeric,
     };
 
     private static void WriteAscii(CodecWriter writer, ReadOnlySpan<char> text)
@@ -128,7 +119,8 @@ internal sealed class SpillCodec
                 Write(writer, RecordValue.Of(value).Values);
                 break;
             default:
-                BehaviorOf(form).Encode(writer, value);
+                writer.WriteByte((byte)KindOf(value));
+                TypeBehaviors.Of(KindOf(value)).Encode(writer, value);
                 break;
         }
     }
@@ -143,6 +135,6 @@ internal sealed class SpillCodec
         Form.Array => SqlValue.Array(Read(ref reader), reader.ReadInt32()),
         Form.Record => RecordValue.Create(_shapes.GetAt(reader.ReadInt32()).Key, Read(ref reader)),
         >= Form.SmallNumeric and var form => Numeric.Small(reader.ReadInt64(), form - Form.SmallNumeric),
-        var form => BehaviorOf(form).Decode(ref reader),
+        _ => TypeBehaviors.Of((TypeKind)reader.ReadByte()).Decode(ref reader),
     };
 }

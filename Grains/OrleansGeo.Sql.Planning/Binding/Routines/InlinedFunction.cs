@@ -99,7 +99,7 @@ internal sealed class InlinedFunction
     private static bool IsCheap(Expression argument) => argument is ColumnRef or Constant or Parameter
         || (argument is Cast { Type.Domain: null } cast && IsCheap(cast.Operand));
 
-    private static bool IsPlain(SqlType type) => type.Definition is null && (type.Element ?? type).Kind <= TypeKind.Cidr;
+    private static bool IsPlain(SqlType type) => type.Definition is null && (type.Element ?? type).Kind < TypeKind.RegType;
 
     private static string CastOf(string text, SqlType type) =>
         $"CAST({text} AS {(type.Element ?? type).ShortName}{(type.Element is null ? "" : "[]")})";
