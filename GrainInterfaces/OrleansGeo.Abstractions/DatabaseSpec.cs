@@ -48,6 +48,10 @@ public sealed record DatabaseSpec(
     /// <summary>True for LC_CTYPE "C": in SQL, only the letters of ASCII have a case. It never changes.</summary>
     [StoredSince(3)]
     internal bool HasAsciiCase { get; init; }
+
+    /// <summary>Its comment of SQL, or null.</summary>
+    [StoredSince(4)]
+    internal string? Comment { get; init; }
 }
 
 /// <summary>A collation of ICU that a user has defined.</summary>

@@ -18,4 +18,8 @@ internal sealed record ExpressionTree(
 }
 
 /// <summary>An object that an <see cref="ExpressionTree"/> uses. This is the stored form of <c>ObjectLink</c>.</summary>
-internal sealed record TreeLink(int Kind, long Record, int Part, string Name);
+internal sealed record TreeLink(int Kind, long Record, int Part, string Name)
+{
+    /// <summary>Null unless the object is a type.</summary>
+    public TypeCopy? Type { get; init; }
+}

@@ -38,7 +38,7 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// The declared type of SQL, such as <c>numeric(8,2)</c>, whose limits and rounding hold for every write. Null for the widest type.
     /// </summary>
     [Since(2)]
-    public string? SqlType { get; init; }
+    public string? SqlType { get; init => (field, DefinedType) = (value, null); }
 
     /// <summary>Its comment of SQL, or null.</summary>
     [StoredSince(3)]
@@ -91,6 +91,13 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// </summary>
     [StoredSince(4)]
     internal ExpressionTree? Tree { get; init; }
+
+    /// <summary>
+    /// Its enum or domain. <see cref="SqlType"/> then only shows that type, and a new one removes this copy. Null for a built-in type, and
+    /// for a type that was last changed before cluster version 4.
+    /// </summary>
+    [StoredSince(4)]
+    internal TypeCopy? DefinedType { get; init; }
 
     /// <summary>
     /// The limits of an identity; null if they follow from its type and start. The least and the greatest long stand for those of the type.
@@ -220,6 +227,10 @@ public sealed record TableSpec(
     /// <summary>Its triggers, in the order in which they fire.</summary>
     [StoredSince(3)]
     internal ImmutableArray<TriggerSpec> Triggers { get; init; } = [];
+
+    /// <summary>In the record of a domain, the comments of its checks, by their names.</summary>
+    [StoredSince(4)]
+    internal ImmutableSortedDictionary<string, string> DomainComments { get; init; } = DatabaseSpec.NoTexts;
 }
 
 /// <summary>A partition of a table, with its own keys and ranges.</summary>

@@ -57,6 +57,9 @@ internal sealed partial record ValidateForeignKey(TableRef Table, string Name) :
 [StoreOperation(122, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record SetSqlType(TableRef Table, string Column, string SqlType) : TableRequest<OperationInfo>(Table)
 {
+    /// <summary>The <see cref="ColumnSpec.DefinedType"/>. Only a draft uses it, so it is not sent to other processes.</summary>
+    internal TypeCopy? DefinedType { get; init; }
+
     protected override AuditName Audit => new("changeColumn", $"{Subject}/{Column}");
 }
 

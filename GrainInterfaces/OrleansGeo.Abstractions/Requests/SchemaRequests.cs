@@ -154,4 +154,10 @@ internal sealed partial record SetExpiry(TableRef Table, TableExpiry? Expiry) : 
 /// <param name="Name">The setting in lower case; null to remove all.</param>
 /// <param name="Value">The value in its usual form; null to remove it.</param>
 [StoreOperation(156, StoreArea.Catalog, RightLevel.Admin)]
-internal sealed partial record SetSessionDefault(string Database, string? Name, string? Value) : DatabaseRequest<DatabaseInfo>(Database);
+internal sealed partial record SetSessionDefault(string Database, string? Name, string? Value) : DatabaseRequest<DatabaseInfo>(Database)
+{
+    /// <summary>Stands for the comment of the database, which is changed like a setting. No setting has this name.</summary>
+    public const string Comment = "(comment)";
+
+    protected override AuditName Audit => Name == Comment ? new("setComment", Subject) : base.Audit;
+}

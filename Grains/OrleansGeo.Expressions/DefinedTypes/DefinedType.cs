@@ -8,11 +8,14 @@ internal abstract class DefinedType(TypeIdentity identity)
     /// <summary>The type of its values.</summary>
     public abstract SqlType Type { get; }
 
-    /// <summary>The whole definition, as a column stores it. It begins with the built-in type that has the same stored values.</summary>
+    /// <summary>The definition as REST and the SDK show it. It begins with the built-in type that has the same stored values.</summary>
     public abstract string Declaration { get; }
 
-    /// <summary>Returns the same definition under another name or oid.</summary>
-    public abstract DefinedType With(TypeIdentity other);
+    /// <summary>True if columns store only its <see cref="Declaration"/>, which is the format of cluster version 3.</summary>
+    public virtual bool IsOnlyText { get; init; }
+
+    /// <summary>Returns the same definition under another name or oid, or in another format.</summary>
+    public abstract DefinedType With(TypeIdentity other, bool? isOnlyText = null);
 
     public sealed override bool Equals(object? obj) => obj is DefinedType other && Declaration == other.Declaration;
 

@@ -4,7 +4,10 @@ namespace OrleansGeo.Expressions;
 /// <param name="IsRequired">True for NOT NULL.</param>
 /// <param name="Default">The expression for columns without a default of their own, or null.</param>
 /// <param name="Checks">The checks, by name.</param>
-internal sealed record DomainRules(bool IsRequired, string? Default, ImmutableArray<DomainCheck> Checks);
+internal sealed record DomainRules(bool IsRequired, DomainRule? Default, ImmutableArray<DomainRule> Checks)
+{
+    public IEnumerable<DomainRule> All => Default is null ? Checks : Checks.Prepend(Default);
+}
 
 /// <summary>
 /// A type of CREATE DOMAIN. It is a modifier of its base type, like the length of a text: functions and operators ignore it, and
@@ -26,13 +29,16 @@ internal sealed class DomainType(TypeIdentity identity, SqlType baseType, Domain
     public bool RefusesNull => rules.IsRequired || baseType.Domain?.RefusesNull == true;
 
     /// <summary>The checks of the domains below it, and then its own.</summary>
-    public ImmutableArray<DomainCheck> AllChecks { get; } = [.. baseType.Domain?.AllChecks ?? [], .. rules.Checks];
+    public ImmutableArray<DomainRule> AllChecks { get; } = [.. baseType.Domain?.AllChecks ?? [], .. rules.Checks];
 
     public override SqlType Type => field ??= baseType with { Definition = this };
 
     public override string Declaration => field ??= $"{baseType.Declaration} DOMAIN {Identity.Declaration}"
-        + (rules.IsRequired ? " NOT NULL" : "") + (rules.Default is { } text ? $" DEFAULT {Identifiers.QuoteText(text)}" : "")
+        + (rules.IsRequired ? " NOT NULL" : "") + (rules.Default is { Text: var text } ? $" DEFAULT {Identifiers.QuoteText(text)}" : "")
         + string.Concat(rules.Checks.Select(static one => $" CHECK {Identifiers.Quote(one.Name)} {Identifiers.QuoteText(one.Text)}"));
+
+    public override bool IsOnlyText =>
+        base.IsOnlyText && baseType.Definition?.IsOnlyText != false && !rules.All.Any(static rule => rule.NeedsTree);
 
     /// <summary>Tests a value, which may be null. Returns the work that this took.</summary>
     /// <exception cref="SqlException">The domain does not have the value.</exception>
@@ -62,7 +68,7 @@ internal sealed class DomainType(TypeIdentity identity, SqlType baseType, Domain
         var isAlike = (other.Kind, other.Element?.Kind) == (baseType.Kind, baseType.Element?.Kind)
             && WireTypes.ModifierOf(other) == WireTypes.ModifierOf(baseType);
         var known = isAlike ? other.Domain?.AllChecks ?? [] : [];
-        return (!RefusesNull || other.Domain?.RefusesNull == true) && AllChecks.All(check => known.Any(one => one.Text == check.Text));
+        return (!RefusesNull || other.Domain?.RefusesNull == true) && AllChecks.All(check => known.Any(check.MeansSameAs));
     }
 
     /// <summary>Returns the evaluator of a cast to the domain. Unlike other casts, it also tests a null.</summary>
@@ -73,5 +79,6 @@ internal sealed class DomainType(TypeIdentity identity, SqlType baseType, Domain
         return value;
     };
 
-    public override DefinedType With(TypeIdentity other) => new DomainType(other, baseType, rules);
+    public override DefinedType With(TypeIdentity other, bool? isOnlyText = null) =>
+        new DomainType(other, baseType, rules) { IsOnlyText = isOnlyText ?? IsOnlyText };
 }

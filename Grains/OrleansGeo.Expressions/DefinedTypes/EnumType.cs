@@ -22,8 +22,7 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
 
     public TypeBehavior ArrayBehavior => field ??= new ArrayBehavior(Type.ToArray(), Behavior);
 
-    private string Clause => $"ENUM {Identity.Declaration} ({string.Join(", ", labels.Select(Identifiers.QuoteText))})"
-        + string.Concat(Origins.Select(static one => $" VALUE {Identifiers.QuoteText(one.Label)} WAS {Identifiers.QuoteText(one.Origin)}"));
+    private string Clause => $"ENUM {Identity.Declaration} ({string.Join(", ", labels.Select(Identifiers.QuoteText))})";
 
     /// <summary>Returns a type that can only decode and print the values of an enum, or of an array of one.</summary>
     public static SqlType ForOutput(int oid)
@@ -34,22 +33,24 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
 
     /// <summary>Reads the output of <see cref="Write"/>.</summary>
     public static EnumType Read(ref CodecReader reader) =>
-        new(new(reader.ReadUtf16(), reader.ReadUtf16(), reader.ReadInt32()), reader.ReadList(static (ref r) => r.ReadString()));
+        new(TypeIdentity.Read(ref reader), reader.ReadList(static (ref r) => r.ReadString()));
 
     /// <summary>Writes the whole definition, because a replica has no catalog.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteUtf16(Identity.Schema);
-        writer.WriteUtf16(Identity.Name);
-        writer.WriteInt32(Identity.Oid);
+        Identity.Write(writer);
         writer.WriteList(labels, static (w, label) => w.WriteString(label));
     }
 
     /// <summary>True if it has all labels of another enum, in the same order and for the same values.</summary>
-    public bool Extends(EnumType other) => labels.Intersect(other.Labels, StringComparer.Ordinal).SequenceEqual(other.Labels)
-        && Origins.All(one => other.LabelFrom(one.Origin) is not { } earlier || earlier == one.Label);
+    /// <remarks>No value is ever removed or moved. So equal lists have the same values, also if one was read without its origins.</remarks>
+    public bool Extends(EnumType other) => labels.SequenceEqual(other.Labels)
+        || (labels.Intersect(other.Labels, StringComparer.Ordinal).SequenceEqual(other.Labels)
+            && Origins.All(one => other.LabelFrom(one.Origin) is not { } earlier || earlier == one.Label));
 
-    public override DefinedType With(TypeIdentity other) => new EnumType(other, labels) { Origins = Origins };
+    // The text has no origins.
+    public override DefinedType With(TypeIdentity other, bool? isOnlyText = null) =>
+        new EnumType(other, labels) { IsOnlyText = isOnlyText ?? IsOnlyText, Origins = isOnlyText == true ? [] : Origins };
 
     /// <summary>Returns the type with a new value.</summary>
     public EnumType Insert(int position, string label)
@@ -60,7 +61,8 @@ internal sealed class EnumType(TypeIdentity identity, ImmutableArray<string> lab
             origin += "+";
         }
 
-        return new(Identity, labels.Insert(position, label)) { Origins = origin == label ? Origins : Origins.Add((label, origin)) };
+        var origins = origin == label ? Origins : Origins.Add((label, origin));
+        return new(Identity, labels.Insert(position, label)) { IsOnlyText = IsOnlyText, Origins = origins };
     }
 
     /// <summary>Returns the type with another label for a value.</summary>

@@ -9,6 +9,9 @@ internal sealed record TypeIdentity(string Schema, string Name, int Oid)
     // The oids of records are below this number, and those that come from a hash begin at twice this number.
     private const int ArrayOffset = 1 << 29;
 
+    /// <summary>The id of the record of the type.</summary>
+    public long Record => (long)Oid - FirstOid;
+
     public int ArrayOid => Oid + ArrayOffset;
 
     /// <summary>The name that means the type with any search path.</summary>
@@ -25,4 +28,13 @@ internal sealed record TypeIdentity(string Schema, string Name, int Oid)
 
     /// <summary>Returns the oid of the elements for that of an array, and any other possible oid as it is.</summary>
     public static int ScalarOf(long oid) => (int)(oid % ArrayOffset);
+
+    public static TypeIdentity Read(ref CodecReader reader) => new(reader.ReadUtf16(), reader.ReadUtf16(), reader.ReadInt32());
+
+    public void Write(CodecWriter writer)
+    {
+        writer.WriteUtf16(Schema);
+        writer.WriteUtf16(Name);
+        writer.WriteInt32(Oid);
+    }
 }

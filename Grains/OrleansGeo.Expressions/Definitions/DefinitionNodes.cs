@@ -16,8 +16,12 @@ internal enum LinkKind : byte
 /// <param name="Kind">Its kind.</param>
 /// <param name="Record">The id of its record. Only this and <paramref name="Part"/> decide which object is meant.</param>
 /// <param name="Part">For a function, its number among those with its name. For a column or serial, the column's id. Else zero.</param>
-/// <param name="Name">Its stored name, for texts and messages. For a type, its whole <see cref="SqlType.Declaration"/>.</param>
-internal sealed record ObjectLink(LinkKind Kind, long Record, int Part, string Name);
+/// <param name="Name">Its stored name, for texts and messages.</param>
+internal sealed record ObjectLink(LinkKind Kind, long Record, int Part, string Name)
+{
+    /// <summary>Null unless the object is a type.</summary>
+    public DefinedType? Type { get; init; }
+}
 
 /// <summary>A call in a stored expression that only the runner of SQL can answer.</summary>
 internal abstract record LinkedCall(ObjectLink Link, ImmutableArray<Expression> Arguments, SqlType Type) : WaitingCall(Arguments, Type)

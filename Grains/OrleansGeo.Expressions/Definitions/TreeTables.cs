@@ -9,8 +9,7 @@ namespace OrleansGeo.Expressions;
 /// <param name="inputs">The columns that the tree reads.</param>
 /// <param name="target">The type of the column that gets its value, or null.</param>
 /// <param name="links">The objects. Writing a tree adds to them.</param>
-/// <param name="parseType">Reads a <see cref="SqlType.Declaration"/>.</param>
-internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<ObjectLink> links, Func<string, SqlType> parseType)
+internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<ObjectLink> links)
 {
     private const string NoCollation = "";
     private const string UndecidedCollation = "?";
@@ -87,7 +86,7 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
         {
             TypeForm.BuiltIn => reader.ReadType(),
             TypeForm.EnumOfColumn => ItemAt(_enums, reader.ReadInt32())?.Type ?? throw new CodecException("a column has lost its enum"),
-            TypeForm.Linked => parseType(ReadLink(ref reader).Name),
+            TypeForm.Linked => ReadLink(ref reader).Type?.Type ?? throw new CodecException("a link has lost its type"),
             TypeForm.OpenRow => SqlType.Record,
             _ => new RecordShape(reader.ReadList((ref r) => new RecordField(r.ReadString(), ReadType(ref r)))).ToType(),
         };
@@ -118,7 +117,7 @@ internal sealed class TreeTables(ColumnRef[] inputs, SqlType? target, List<Objec
         writer.WriteByte((byte)(column < 0 ? TypeForm.Linked : TypeForm.EnumOfColumn));
         if (column < 0)
         {
-            WriteLink(writer, new(LinkKind.Type, (long)type.Identity.Oid - TypeIdentity.FirstOid, Part: 0, type.Declaration));
+            WriteLink(writer, new(LinkKind.Type, type.Identity.Record, Part: 0, type.Identity.QualifiedName) { Type = type });
         }
         else
         {

@@ -77,6 +77,8 @@ internal static class CatalogFunctions
             (known, call) => SqlValue.Text(known.DescribeConstraint(call[0].AsInt64, isPretty: false)));
         Add("pg_get_constraintdef", [oid, flag], text,
             (known, call) => SqlValue.Text(known.DescribeConstraint(call[0].AsInt64, call[1].IsTrue)));
+        Add("shobj_description", [oid, SqlType.Identifier], text,
+            (known, call) => SqlValue.Text(call[1].AsText == "pg_database" ? known.CommentOfDatabase(call[0].AsInt64) : null));
         Add("obj_description", [oid], text, (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, 0, table: null)));
         Add("obj_description", [oid, SqlType.Identifier], text,
             (known, call) => SqlValue.Text(known.CommentOf(call[0].AsInt64, 0, call[1].AsText)));
@@ -108,12 +110,10 @@ internal static class CatalogFunctions
         },
         FunctionTraits.Stable);
 
-    // No database has a comment, statistics objects, publications or partitioned tables.
+    // No database has statistics objects, publications or partitioned tables.
     private static void AddAbsentObjects(FunctionCatalog catalog)
     {
-        var (oid, name, text) = (SqlType.Oid, SqlType.Identifier, SqlType.Text);
-        AddNull("shobj_description", [oid, name], text);
-        AddNull("pg_get_statisticsobjdef_columns", [oid], text);
+        catalog.Add("pg_get_statisticsobjdef_columns", [SqlType.Oid], SqlType.Text, _ => SqlValue.Null, FunctionTraits.Stable);
         foreach (var (function, parameters) in new (string, ImmutableArray<SqlType>)[]
         {
             ("pg_relation_is_publishable", [SqlType.RegClass]),
@@ -124,9 +124,6 @@ internal static class CatalogFunctions
         }
 
         catalog.AddTable("pg_partition_ancestors", [SqlType.RegClass], SqlType.RegClass, _ => [], "relid");
-
-        void AddNull(string function, ImmutableArray<SqlType> parameters, SqlType result) =>
-            catalog.Add(function, parameters, result, _ => SqlValue.Null, FunctionTraits.Stable);
     }
 
     // A backslash has the same meaning in an escape string, whatever standard_conforming_strings is.

@@ -86,6 +86,9 @@ internal interface ISystemCatalog
     /// <param name="table">The system table that lists the object; null for any.</param>
     string? CommentOf(long oid, long column, string? table);
 
+    /// <summary>Does the same for a database that the caller may list.</summary>
+    string? CommentOfDatabase(long oid);
+
     /// <summary>Tells if pg_database lists a database.</summary>
     bool ListsDatabase(string name);
 }

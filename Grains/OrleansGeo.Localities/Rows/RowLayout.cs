@@ -115,8 +115,8 @@ internal sealed class RowLayout
     public static RowLayout Of(TableDescriptor table) => s_layouts.GetValue(table, static table => new(table));
 
     /// <summary>Returns the type of a valid column.</summary>
-    public static StoredType TypeOf(ColumnSpec column) =>
-        column.SqlType is null ? StoredType.Of(column.Type) : StoredType.Declared(SchemaExpressions.ParseType(column.SqlType));
+    public static StoredType TypeOf(ColumnSpec column) => column.SqlType is null ? StoredType.Of(column.Type)
+        : StoredType.Declared(TypeRecords.In(column) ?? SchemaExpressions.ParseType(column.SqlType));
 
     /// <summary>Returns the position of a column by its name or a former name, or -1.</summary>
     public int PositionOf(string column) => _positions.TryGetValue(column, out var position) ? position : -1;

@@ -1,8 +1,10 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Protocol;
 
-/// <summary>A change of the settings with which connections to a database begin.</summary>
+/// <summary>A change of the settings with which connections to a database begin, or of its comment.</summary>
 /// <param name="DatabaseId">The id of the database. It need not be that of the transaction.</param>
-/// <param name="Name">The setting; null for all.</param>
+/// <param name="Name">The setting; null for all; or <see cref="SetSessionDefault.Comment"/>.</param>
 /// <param name="Value">Its default; null to remove it.</param>
 [Encoded]
 internal sealed record SettingChange(long DatabaseId, string? Name, string? Value)
@@ -12,8 +14,15 @@ internal sealed record SettingChange(long DatabaseId, string? Name, string? Valu
     {
         var before = database.Spec.SessionDefaults;
         var after = Name is null ? before.Clear() : Value is null ? before.Remove(Name) : before.SetItem(Name, Value);
-        return database.Id == DatabaseId ? database with { Spec = database.Spec with { SessionDefaults = after } } : database;
+        var spec = IsOfComment() ? database.Spec with { Comment = Value } : database.Spec with { SessionDefaults = after };
+        return database.Id == DatabaseId ? database with { Spec = spec } : database;
     }
+
+    /// <summary>True if an earlier change has no effect after this one.</summary>
+    public bool Overrides(SettingChange earlier) =>
+        earlier.DatabaseId == DatabaseId && (Name is null ? !earlier.IsOfComment() : earlier.Name == Name);
+
+    private bool IsOfComment() => Name == SetSessionDefault.Comment;
 }
 
 /// <summary>The changes that a transaction has made to the records of databases. Pure.</summary>
@@ -42,5 +51,5 @@ internal sealed record DatabaseEdits(ImmutableArray<SchemaChange> Schemas, Immut
     }
 
     private static ImmutableArray<SettingChange> Add(ImmutableArray<SettingChange> changes, SettingChange next) =>
-        changes.RemoveAll(one => one.DatabaseId == next.DatabaseId && (next.Name is null || one.Name == next.Name)).Add(next);
+        changes.RemoveAll(next.Overrides).Add(next);
 }

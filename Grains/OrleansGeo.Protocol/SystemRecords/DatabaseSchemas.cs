@@ -39,6 +39,7 @@ internal static class DatabaseSchemas
         SchemaComments = other?.SchemaComments ?? DatabaseSpec.NoTexts,
         SessionDefaults = other?.SessionDefaults ?? DatabaseSpec.NoTexts,
         Collations = other?.Collations ?? [],
+        Comment = other?.Comment,
         HasAsciiCase = (other ?? database).HasAsciiCase,
     };
 

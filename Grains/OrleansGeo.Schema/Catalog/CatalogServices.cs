@@ -55,7 +55,7 @@ internal sealed class CatalogServices
         var expiry = new ExpiryChanges(_core, Reader, Commit, Fences);
         handlers.Add("create-database", (RequestState scope, CreateDatabase request) =>
             Changes.CreateDatabaseAsync(scope, request.Spec));
-        handlers.Add<SetSessionDefault, DatabaseInfo>("set-session-default", new SessionDefaultChanges(Commit, Changes).SetAsync);
+        handlers.Add<SetSessionDefault, DatabaseInfo>("set-session-default", new SessionDefaultChanges(_core, Commit, Changes).SetAsync);
         handlers.Add("create-table", (RequestState scope, CreateTable request) =>
             AnswerAsync(Changes.CreateTableAsync(scope, request.Database, RequestedSpecs.Of(request.Spec, scope.Options))));
         handlers.Add("change-table", (RequestState scope, ChangeTable request) =>

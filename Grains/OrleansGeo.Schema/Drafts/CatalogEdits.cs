@@ -101,7 +101,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         WorkOnIndex index => Change(index.Table, table => ChangeIndex(table, index.Work, edit.DroppedId)),
         ForbidNull forbid => Change(forbid.Table, table => Constrain(table, ValidationPlans.OfNotNull(table, forbid.Column, Operation))),
         AddCheck add => Change(add.Table, table => Constrain(table, ValidationPlans.OfCheck(table, add.Check, Operation))),
-        SetSqlType set => Change(set.Table, table => Constrain(table, ValidationPlans.OfType(table, set.Column, set.SqlType, Operation))),
+        SetSqlType set => Change(set.Table, table => Constrain(table, ValidationPlans.OfType(table, set, Operation))),
         AddForeignKey add => Change(
             add.Table, table => Constrain(table, ValidationPlans.OfForeignKey(table, ForeignKeyRules.AsGiven(add.Key), Operation))),
         ValidateForeignKey key => Change(key.Table, table => Constrain(table, ValidationPlans.OfValidation(table, key.Name, Operation))),
@@ -366,7 +366,8 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             .Select(child => TableSuccession.Relinked(IndexSteps.Newer(child), table.Id, work.Table.Id));
         TableDescriptor[] changed = [work.Table, DroppedTables.Kept(table), .. children];
         Work.Add(work);
-        return Write([.. changed.Select(static one => WriteOf(one, SystemRecords.Encode(one)))]) ?? TestConvertedKeys(work);
+        return Write([.. changed.Select(static one => WriteOf(one, SystemRecords.Encode(one)))])
+            ?? (change is TableReplacement.Rewrite { RenamesLabel: true } ? null : TestConvertedKeys(work));
     }
 
     // A converted value may name another parent, or none.

@@ -1,5 +1,3 @@
-using OrleansGeo.Requests;
-
 namespace OrleansGeo.Schema.Drafts;
 
 /// <summary>Ends a statement by giving all users of its enums and domains their present definitions. Pure.</summary>
@@ -43,7 +41,7 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
         for (var i = 0; i < changes.Length; i++)
         {
             var column = record.Spec.Columns[i];
-            if (changes[i] is not { } next || TypeRecords.Parse(column.SqlType) is not { } copy)
+            if (changes[i] is not { } next || TypeRecords.In(column) is not { } copy)
             {
                 continue;
             }
@@ -55,12 +53,19 @@ internal sealed class TypeUpdates(CatalogEdits edits, string database)
 
             if (record.Spec.Kind == RecordKind.Table && !TypeCopies.MeetsConstraints(copy, next) && !PlantedBug.Is(BugTrustsRows))
             {
-                steps.Add(new(new SetSqlType(new(database, record.Spec.Name), column.Name, next.Declaration)));
+                steps.Add(new(TypeChanges.RequestFor(new(database, record.Spec.Name), column.WithType(next))));
                 changes[i] = null;
             }
         }
 
-        if (Array.Exists(changes, static type => type is not null) || copies.ChangesInExpressions(record).Any())
+        // A statement that was planned on an earlier catalog has not renamed the label in this record.
+        var inExpressions = copies.ChangesInExpressions(record).ToList();
+        if (inExpressions.Exists(static one => !TypeCopies.KeepsValues(one.Copy, one.Next)))
+        {
+            return Successors.Changed;
+        }
+
+        if (Array.Exists(changes, static type => type is not null) || inExpressions.Count > 0)
         {
             steps.Insert(0, new(new DefinitionChange(record, copies.Updated(record, changes))));
         }

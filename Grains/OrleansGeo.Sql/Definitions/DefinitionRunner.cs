@@ -27,7 +27,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
     /// because no rollback undoes the move of data. For a table, <see cref="DraftPlacement"/> decides.
     /// </summary>
     public static bool IsTransactional(DefinitionStatement statement) =>
-        statement is (not DatabaseStatement) or AlterDatabaseStatement { Action: DatabaseAction.SetDefault };
+        statement is (not DatabaseStatement) or AlterDatabaseStatement { Action: DatabaseAction.SetDefault or DatabaseAction.SetComment };
 
     /// <summary>True if a statement changes the locality or the goal of a table.</summary>
     public static bool MovesTable(DefinitionStatement statement) =>

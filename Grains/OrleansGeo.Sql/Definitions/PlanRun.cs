@@ -90,7 +90,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         || (step.Request is CreateTable create
             && create.Spec.Columns.Any(static one => one is not { SequenceName: null, GeneratedAs: null, IdentityLimits: null }))
         || step.Request is AddCheck { Check.Tree.NeedsSql: true }
-        || (step.Request is SetSqlType set && TypeRecords.Parse(set.SqlType) is not null);
+        || (step.Request is SetSqlType set && TypeDeclaration.NamedIn(set.SqlType) is not []);
 
     private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop } drop
         && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready)

@@ -33,9 +33,9 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public bool MayDefine => rights.Include(database, new(RightLevel.Admin, database));
 
-    /// <summary>Those of <see cref="Databases"/> that have defaults for settings.</summary>
-    public IEnumerable<(long Oid, DatabaseSpec Spec)> DatabasesWithSettings => view.Databases.Values
-        .Where(one => !one.Spec.SessionDefaults.IsEmpty && ListsDatabase(QualifiedNames.NameOf(one.Spec.Name)))
+    /// <summary>Those of <see cref="Databases"/> that have a record.</summary>
+    public IEnumerable<(long Oid, DatabaseSpec Spec)> DatabaseSpecs => view.Databases.Values
+        .Where(one => ListsDatabase(QualifiedNames.NameOf(one.Spec.Name)))
         .Select(static one => (ObjectOids.Of(one.Id), one.Spec));
 
     /// <summary>All databases if the caller may list them, and else that of the request.</summary>
@@ -157,6 +157,8 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public string? CommentOf(long oid, long column, string? table) =>
         Objects.Comments[(oid, column)].FirstOrDefault(one => (table ?? one.Table) == one.Table)?.Text;
+
+    public string? CommentOfDatabase(long oid) => DatabaseSpecs.FirstOrDefault(one => one.Oid == oid).Spec?.Comment;
 
     public bool HasAsciiCase(string name) => DatabaseCollations.HasAsciiCase(view, QualifiedNames.PartOf(name));
 

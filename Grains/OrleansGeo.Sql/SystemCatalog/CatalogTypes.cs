@@ -41,7 +41,7 @@ internal sealed class CatalogTypes
         from check in domain?.Rules.Checks ?? []
         select new CatalogConstraint(oids.Take(record, $"check {check.Name}"), check.Name, ConstraintKind.Check, new(record, new(), false))
         {
-            Check = new(check.Name, check.Text),
+            Check = new(check.Name, check.Text) { Comment = record.Spec.DomainComments.GetValueOrDefault(check.Name) },
             Domain = domain,
         };
 

@@ -172,7 +172,7 @@ internal sealed class DatabaseObjects
         .. Views.SelectMany(static view => view.Comments),
         .. Sequences.Select(static sequence => new CatalogComment(sequence.Oid, "pg_class", sequence.Comment)),
         .. Indexes.Select(static index => new CatalogComment(index.Oid, "pg_class", index.Spec.Comment)),
-        .. Constraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
+        .. AllConstraints.Select(static one => new CatalogComment(one.Oid, "pg_constraint", one.Comment)),
         .. Types.Comments,
         .. Routines.Comments,
     ];

@@ -38,7 +38,8 @@ internal static class DefinitionTexts
     {
         var (check, table) = (TableExpression.Of(constraint.Check!), constraint.Table.Spec);
         var printer = constraint.Domain is null ? catalog.PrinterOf(table, isPretty) : catalog.PrinterOf(static _ => "VALUE", isPretty);
-        return Of(check, check.Bind(table), printer, catalog);
+        var bound = constraint.Domain?.Rules.Checks.First(one => one.Name == constraint.Name).Bound ?? check.Bind(table);
+        return Of(check, bound, printer, catalog);
     }
 
     /// <summary>
@@ -76,7 +77,7 @@ internal static class DefinitionTexts
 
     /// <summary>Does the same for a domain.</summary>
     public static string? OfDefault(DomainType? domain, CatalogSnapshot catalog) =>
-        domain?.Rules.Default is { } text ? OfDefault(text, domain.Type.WithoutDomain, catalog) : null;
+        domain?.Rules.Default is { } rule ? OfDefault(new(PlaceKind.Default, rule.Text, Tree: null), rule.Bound, catalog) : null;
 
     /// <summary>Does the same for the text of an expression that gives a value of a type.</summary>
     public static string OfDefault(string text, SqlType type, CatalogSnapshot catalog) =>

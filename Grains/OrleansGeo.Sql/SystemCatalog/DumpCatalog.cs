@@ -62,7 +62,7 @@ internal sealed class DumpCatalog
     /// <summary>Does the same for a domain.</summary>
     public static IEnumerable<BuiltInExtension> ExtensionsOf(DefinedType type) =>
         type is not DomainType { Rules: var rules } domain ? []
-        : ExtensionsIn([domain.Base.Name, rules.Default ?? "", .. rules.Checks.Select(static check => check.Text)]);
+        : ExtensionsIn([domain.Base.Name, .. rules.All.Select(static rule => rule.Text)]);
 
     /// <summary>Does the same for a routine. With check_function_bodies off, its body can be any text.</summary>
     public static IEnumerable<BuiltInExtension> ExtensionsOf(CatalogRoutine routine)

@@ -41,7 +41,6 @@ internal static class EmptyTables
         Empty(826, "pg_default_acl", "oid defaclrole defaclnamespace:oid defaclobjtype:char defaclacl:_text"),
         Empty(1417, "pg_foreign_server", "oid:oid srvname:name srvowner srvfdw:oid srvtype srvversion:text srvacl srvoptions:_text"),
         Empty(2328, "pg_foreign_data_wrapper", "oid:oid fdwname:name fdwowner fdwhandler fdwvalidator:oid fdwacl fdwoptions:_text"),
-        Empty(2396, "pg_shdescription", "objoid classoid:oid description:text"),
         Empty(2602, "pg_amop", """
             oid amopfamily amoplefttype amoprighttype:oid amopstrategy:int2 amoppurpose:char amopopr amopmethod amopsortfamily:oid
             """),

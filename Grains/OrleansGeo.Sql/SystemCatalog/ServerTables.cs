@@ -8,12 +8,14 @@ internal static class ServerTables
     public const long HeapOid = 2;
 
     private const long Role = BuiltInObjects.RoleOid;
+    private const long DatabasesOid = 1262;
     private const long TablespaceOid = 1663;
     private const string Locale = "C.utf8";
 
     public static SystemTable[] Create() =>
     [
-        .. TypeTables.Create(), Databases(), DatabaseSettings(), Roles(), Users(), CatalogCollations.CreateTable(), Settings(),
+        .. TypeTables.Create(), Databases(), DatabaseSettings(), DatabaseComments(), Roles(), Users(), Settings(),
+        CatalogCollations.CreateTable(),
         Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
             .WithCatalog("nspowner", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.DatabaseOwnerOid : Role)
             .WithCatalog("nspacl", static (schema, catalog) => IsDumpedPublic(schema, catalog) ? DumpCatalog.PublicPrivileges : null)
@@ -37,7 +39,7 @@ internal static class ServerTables
     private static string LocaleOf(BuiltInObject database, CatalogSnapshot catalog) => catalog.HasAsciiCase(database.Name) ? "C" : Locale;
 
     private static SystemTable Databases() =>
-        Named("datname", 1262, "pg_database", """
+        Named("datname", DatabasesOid, "pg_database", """
             oid:oid datname:name datdba:oid encoding:int4 datlocprovider:char datistemplate datallowconn:bool datconnlimit:int4
             datfrozenxid datminmxid:xid dattablespace:oid datcollate datctype daticulocale datcollversion:text datacl:_text
             """)
@@ -51,7 +53,13 @@ internal static class ServerTables
             .With("setdatabase", static one => one.Oid).WithConstant(0L, "setrole")
             .With("setconfig", static one => one.Spec.SessionDefaults.Select(
                 static setting => $"{SessionSettings.DisplayName(setting.Key)}={setting.Value}"))
-            .Of(static catalog => catalog.DatabasesWithSettings);
+            .Of(static catalog => catalog.DatabaseSpecs.Where(static one => !one.Spec.SessionDefaults.IsEmpty));
+
+    private static SystemTable DatabaseComments() =>
+        new SystemTableBuilder<(long Oid, DatabaseSpec Spec)>(2396, "pg_shdescription", "objoid classoid:oid description:text")
+            .With("objoid", static one => one.Oid).WithConstant(DatabasesOid, "classoid")
+            .With("description", static one => one.Spec.Comment)
+            .Of(static catalog => catalog.DatabaseSpecs.Where(static one => one.Spec.Comment is not null));
 
     private static SystemTable Roles() =>
         new SystemTableBuilder<long>(12000, "pg_roles", """

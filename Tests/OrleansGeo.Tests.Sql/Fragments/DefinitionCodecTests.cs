@@ -19,7 +19,7 @@ public sealed class DefinitionCodecTests
 
     private static bool IsKept(Expression tree)
     {
-        var tables = new TreeTables([], null, [], SchemaExpressions.ParseType);
+        var tables = new TreeTables([], null, []);
         try
         {
             return ExpressionCodec.DecodeDefinition(ExpressionCodec.EncodeDefinition(tree, tables), tables).Equals(tree);

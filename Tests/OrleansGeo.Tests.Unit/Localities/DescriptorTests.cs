@@ -117,6 +117,24 @@ public sealed class DescriptorTests
     }
 
     [Fact]
+    public void The_public_model_of_a_table_has_the_values_of_its_descriptor()
+    {
+        var table = s_newer with
+        {
+            Partitions = [new(7, "west")],
+            MinSchemaVersion = 1,
+            Becomes = new TableLocality.Global(),
+            FormerNames = ["things"],
+            HighestDroppedColumnId = 4,
+        };
+        var info = table.ToInfo();
+        var plain = typeof(TableInfo).GetProperties().Where(static one => one.Name != nameof(TableInfo.Earlier));
+
+        Assert.All(plain, one => Assert.Equal(typeof(TableDescriptor).GetProperty(one.Name)!.GetValue(table), one.GetValue(info)));
+        Assert.Equal((5, s_check, s_plain.Spec), (info.Identity, info.PendingChecks[0], info.Earlier[0].Table.Spec));
+    }
+
+    [Fact]
     public void The_expiry_of_a_descriptor_follows_its_renamed_column()
     {
         var columns = s_newer.Spec.Columns.SetItem(1, new("until", DatumType.Timestamp));
@@ -185,6 +203,8 @@ public sealed class DescriptorTests
         var plain when plain == typeof(ViewSpec) =>
             new ViewSpec("SELECT a FROM ", [new(14, 5, "t", [new(1, "a")])], [new("b", "a", "a comment")], ViewCheckOption.Local),
         var plain when plain == typeof(ExpressionTree) => new ExpressionTree([1, 2], ["n"], [new(1, 5, 2, "f")], NeedsSql: true),
+        var plain when plain == typeof(SequenceIds) => new SequenceIds([5, 6]),
+        var plain when plain == typeof(TypeCopy) => new TypeCopy(5, 4, [1, 2]),
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(CollationSpec) => new CollationSpec("public", "ci", "und", IsDeterministic: true),
         var plain when plain == typeof(RoutineSpec) => new RoutineSpec(1, "CREATE FUNCTION", "a comment"),

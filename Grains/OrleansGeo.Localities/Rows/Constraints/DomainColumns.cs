@@ -5,10 +5,10 @@ namespace OrleansGeo.Localities;
 /// <summary>The constraints and the default that a column gets from its domain. Pure.</summary>
 internal static class DomainColumns
 {
-    public static DomainType? DomainOf(ColumnSpec column) => TypeRecords.Parse(column.SqlType)?.Domain;
+    public static DomainType? DomainOf(ColumnSpec column) => TypeRecords.In(column)?.Domain;
 
     /// <summary>Returns the default of the domain of a column that has none of its own; otherwise null.</summary>
-    public static string? DefaultOf(ColumnSpec column) =>
+    public static DomainRule? DefaultOf(ColumnSpec column) =>
         column is { Default: null or { IsNull: true }, DefaultFunction: null, Sequence: null, GeneratedAs: null }
             ? DomainOf(column)?.Rules.Default
             : null;
@@ -50,7 +50,7 @@ internal static class DomainColumns
         try
         {
             domain.Check(RowLayout.TypeOf(column).ToSql(column.Default ?? Datum.Null, new()));
-            return (column.DefaultFunction ?? DefaultOf(column)) is null;
+            return column.DefaultFunction is null && DefaultOf(column) is null;
         }
         catch (SqlException)
         {

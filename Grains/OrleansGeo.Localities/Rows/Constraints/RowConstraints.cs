@@ -42,7 +42,7 @@ internal sealed class RowConstraints
         if (table.PendingType is { } next)
         {
             _changing = table.ColumnIds.IndexOf(next.ColumnId);
-            var later = spec with { Columns = spec.Columns.SetItem(_changing, spec.Columns[_changing] with { SqlType = next.SqlType }) };
+            var later = spec with { Columns = spec.Columns.SetItem(_changing, next.ApplyTo(spec.Columns[_changing])) };
             later = TableExpressions.Follow(spec, later, TableExpressions.WithTypesOf(later));
             _nextType = RowLayout.TypeOf(later.Columns[_changing]);
             checks = checks.Concat(BindChecks(later, later.Checks).Where(check => !IsCalling(check, later))

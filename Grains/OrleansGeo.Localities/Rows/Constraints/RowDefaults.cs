@@ -61,9 +61,8 @@ internal sealed class RowDefaults
             return new NextValue(new(LinkKind.Sequence, column.UsedSequence ?? SequenceObjects.Lost, Part: 0, name));
         }
 
-        var text = column.DefaultFunction ?? DomainColumns.DefaultOf(column);
-        return column.GeneratedAs is not null || (text is null && column.Tree is null) ? null
-            : new TableExpression(PlaceKind.Default, text ?? "", column.Tree, column).Bind(table: null);
+        return column is { GeneratedAs: not null } or { DefaultFunction: null, Tree: null } ? DomainColumns.DefaultOf(column)?.Bound
+            : new TableExpression(PlaceKind.Default, column.DefaultFunction ?? "", column.Tree, column).Bind(table: null);
     }
 
     /// <summary>Does the same with that cast, for a column that has such an expression.</summary>

@@ -54,7 +54,10 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
     public static ImmutableArray<SqlColumn> ColumnsOf(TableSpec table, PlaceKind kind = PlaceKind.Check) =>
         [.. table.Columns.Select(one => new SqlColumn(one.Name, TypeOf(one, kind), IsNullable: true) { IsHidden = one.Hidden })];
 
-    public static ObjectLink LinkOf(TreeLink link) => new((LinkKind)link.Kind, link.Record, link.Part, link.Name);
+    public static ObjectLink LinkOf(TreeLink link) => new((LinkKind)link.Kind, link.Record, link.Part, link.Name)
+    {
+        Type = link.Type is { } copy ? TypeRecords.Read(copy).Definition : null,
+    };
 
     /// <summary>Returns the stored form of a tree that reads no column.</summary>
     /// <exception cref="SqlException">It has a part that cannot be stored.</exception>
@@ -120,7 +123,7 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
     }
 
     private TreeTables TablesOf(ImmutableArray<string> inputs, List<ObjectLink> links, TableSpec? table) =>
-        new([.. inputs.Select(name => ColumnOf(name, table!))], Target, links, SchemaExpressions.ParseType)
+        new([.. inputs.Select(name => ColumnOf(name, table!))], Target, links)
         {
             Rows = () => PlaceIn(table).WholeRows(),
         };
@@ -134,7 +137,10 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
 
         // A write without SQL has the time and random numbers for a default, but not for a check.
         var needsSql = bound.NeedsSession() || (Kind == PlaceKind.Check && !bound.IsImmutable());
-        var stored = links.Select(static one => new TreeLink((int)one.Kind, one.Record, one.Part, one.Name));
+        var stored = links.Select(static one => new TreeLink((int)one.Kind, one.Record, one.Part, one.Name)
+        {
+            Type = one.Type is { } defined ? TypeRecords.CopyOf(defined.Type) : null,
+        });
         return new([.. nodes], names, [.. stored], needsSql);
     }
 }

@@ -53,7 +53,7 @@ internal static class TriggerConditions
     public static TriggerSpec? FindUnreadable(TableDescriptor before, TableDescriptor after)
     {
         var columns = after.Spec.Columns.Zip(
-            after.ColumnIds, (one, id) => id == after.PendingType?.ColumnId ? one with { SqlType = after.PendingType.SqlType } : one);
+            after.ColumnIds, (one, id) => id == after.PendingType?.ColumnId ? after.PendingType.ApplyTo(one) : one);
         var next = after with { Spec = after.Spec with { Columns = [.. columns] } };
         return after.Spec.Triggers.FirstOrDefault(one => one is { Tree: null, Condition: { } text }
             && !before.Spec.Columns.SequenceEqual(next.Spec.Columns) && TryRead(text, next) is null);

@@ -1,6 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
-using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Localities;
 
@@ -10,12 +8,12 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
 {
     /// <summary>Returns a definition whose copies refer to the records that have got other identities.</summary>
     public static TableSpec Map(TableSpec spec, Func<long, long> next) =>
-        Change(spec, old => old.With(old.Identity with { Oid = TypeRecords.OidOf(next(TypeRecords.IdOf(old))) }));
+        Change(spec, old => old.With(old.Identity with { Oid = TypeRecords.OidOf(next(old.Identity.Record)) }));
 
     /// <summary>Returns a definition in which each copy is changed, also one below a domain.</summary>
     public static TableSpec Change(TableSpec spec, Func<DefinedType, DefinedType> change)
     {
-        return WithTypes(spec, [.. spec.Columns.Select(one => TypeRecords.Parse(one.SqlType) is { } type ? Mapped(type) : null)], Mapped);
+        return WithTypes(spec, [.. spec.Columns.Select(one => TypeRecords.In(one) is { } type ? Mapped(type) : null)], Mapped);
 
         SqlType Mapped(SqlType type) => type.Definition is not { } old ? type : Replace(type, change(Rebased(old, Mapped)));
     }
@@ -23,9 +21,9 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
     /// <summary>Returns the copies in the expressions of a record that are outdated, each with its present version.</summary>
     public IEnumerable<(SqlType Copy, SqlType Next)> ChangesInExpressions(TableDescriptor record) =>
         from link in ObjectUses.LinksIn(record)
-        where link.Kind == (int)LinkKind.Type
-        let copy = TypeRecords.Parse(link.Name)!
-        where Current(copy).Declaration != link.Name
+        where link.Type is not null
+        let copy = TypeRecords.Read(link.Type!)
+        where TypeRecords.CopyOf(Current(copy)) != link.Type
         select (copy, Current(copy));
 
     /// <summary>Returns the definition of a record with some of its <see cref="ChangesOf"/>, and with its expressions up to date.</summary>
@@ -54,9 +52,9 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
     /// <summary>Returns for each column the present version of its type; null if the column has that already.</summary>
     public SqlType?[] ChangesOf(TableDescriptor record) =>
     [
-        .. record.Spec.Columns.Select(column => TypeRecords.Parse(column.SqlType) is { } copy
+        .. record.Spec.Columns.Select(column => TypeRecords.In(column) is { } copy
             && (record.Spec.Kind == RecordKind.Type ? DefinitionOf(record)!.Type : Current(copy)) is var next
-            && next.Declaration != column.SqlType ? next : null),
+            && column.WithType(next) != column ? next : null),
     ];
 
     // Each column gets the type at its position, unless that is null.
@@ -64,12 +62,16 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
     {
         var next = spec with
         {
-            Columns = [.. spec.Columns.Zip(types, static (column, type) => column with { SqlType = type?.Declaration ?? column.SqlType })],
+            Columns = [.. spec.Columns.Zip(types, static (column, type) => type is null ? column : column.WithType(type))],
         };
         return TableExpressions.Follow(spec, next, (_, tree) => tree.WithDefinedTypes(inExpressions));
     }
 
-    private static DefinedType Rebased(DefinedType type, Func<SqlType, SqlType> change)
+    /// <summary>Returns a domain on another version of the enum or domain that it is based on. Any other type stays as it is.</summary>
+    /// <param name="type">The type.</param>
+    /// <param name="change">Returns that version.</param>
+    /// <param name="inRules">Changes the tree of each check and of the default first.</param>
+    public static DefinedType Rebased(DefinedType type, Func<SqlType, SqlType> change, Func<Expression, Expression>? inRules = null)
     {
         if (type is not DomainType { Base.Definition: not null, Rules: var rules } domain)
         {
@@ -77,22 +79,17 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
         }
 
         var next = change(domain.Base);
-        return new DomainType(domain.Identity, next, rules with
-        {
-            Default = rules.Default is { } text ? Renamed(text, (domain.Base, next)) : null,
-            Checks = [.. rules.Checks.Select(one => TypeDeclarations.CheckOf(one.Name, Renamed(one.Text, (domain.Base, next)), next))],
-        });
+        var changed = rules with { Default = rules.Default is { } value ? Follow(value) : null, Checks = [.. rules.Checks.Select(Follow)] };
+        return new DomainType(domain.Identity, next, changed) { IsOnlyText = domain.IsOnlyText };
+
+        // The only enum in a rule is that of the base.
+        DomainRule Follow(DomainRule rule) => TypeRecords.RuleOf(
+            rule.Name, rule.Text,
+            (inRules?.Invoke(rule.Bound) ?? rule.Bound).WithDefinedTypes(one => Replace(one, next.WithoutDomain.Definition!)), next);
     }
 
-    private static string Renamed(string text, params (SqlType? From, SqlType? To)[] changes) => TypeMentions.Replace(
-        text,
-        (schema, name) => EnumOf(Array.Find(changes, one => EnumOf(one.From) is { } old && (old.Schema, old.Name) == (schema, name)).To)
-            ?.QualifiedName);
-
-    private static TypeIdentity? EnumOf(SqlType? type) => type?.WithoutDomain.Definition?.Identity;
-
     private SqlType Current(SqlType copy) =>
-        DefinitionOf(find(TypeRecords.IdOf(copy.Definition!))) is { } next ? Replace(copy, next) : copy;
+        DefinitionOf(find(copy.Definition!.Identity.Record)) is { } next ? Replace(copy, next) : copy;
 
     private DefinedType? DefinitionOf(TableDescriptor? record) => TypeRecords.Of(record) is not { } stored ? null : Rebased(stored, Current)
         .With(new(QualifiedNames.SchemaOf(record!.Spec.Name), QualifiedNames.LocalOf(record.Spec.Name), TypeRecords.OidOf(record.Id)));

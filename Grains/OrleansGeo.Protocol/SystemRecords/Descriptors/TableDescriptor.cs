@@ -147,7 +147,15 @@ internal sealed record PendingCheck(string Operation, CheckSpec Check);
 
 /// <summary>The future declared type of a column, and the id of the operation that tests the rows.</summary>
 [Encoded]
-internal sealed record PendingType(string Operation, int ColumnId, string SqlType);
+internal sealed record PendingType(string Operation, int ColumnId, string SqlType)
+{
+    /// <inheritdoc cref="ColumnSpec.DefinedType"/>
+    [StoredSince(4)]
+    internal TypeCopy? DefinedType { get; init; }
+
+    /// <summary>Returns the column with this type.</summary>
+    public ColumnSpec ApplyTo(ColumnSpec column) => column with { SqlType = SqlType, DefinedType = DefinedType };
+}
 
 /// <summary>A table with a foreign key to the table that has this entry, and the ids of the referenced columns.</summary>
 [Encoded]

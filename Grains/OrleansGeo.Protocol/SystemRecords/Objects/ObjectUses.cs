@@ -62,10 +62,9 @@ internal static class ObjectUses
         var isOfType = record.Spec.Kind == RecordKind.Type;
         for (var i = 0; i < record.Spec.Columns.Length; i++)
         {
-            var named = TypeDeclaration.NamedIn(record.Spec.Columns[i].SqlType);
-            if (named.Count > (isOfType ? 1 : 0))
+            var copy = record.Spec.Columns[i].DefinedType ?? IdsInText(record.Spec.Columns[i].SqlType);
+            if ((isOfType ? copy?.Base : copy?.Record) is { } id)
             {
-                var id = (long)named[isOfType ? ^2 : ^1].Oid - TypeIdentity.FirstOid;
                 yield return isOfType ? new(id) : new(id, ObjectUse.Whole, UserKind.Column, record.ColumnIds[i]);
             }
         }
@@ -134,6 +133,11 @@ internal static class ObjectUses
         return part == ObjectUse.PrimaryKey ? $"the primary key of {whole}"
             : $"column {record.Spec.Columns[record.ColumnIds.IndexOf(part)].Name} of {whole}";
     }
+
+    // A type from before cluster version 4 has only its text.
+    private static TypeCopy? IdsInText(string? declaration) => TypeDeclaration.NamedIn(declaration) is [.., var last] named
+        ? new((long)last.Oid - TypeIdentity.FirstOid, named is [.., var below, _] ? (long)below.Oid - TypeIdentity.FirstOid : null, [])
+        : null;
 
     private static IEnumerable<CheckSpec> ChecksOf(TableDescriptor record) =>
         record.Spec.Checks.Concat(record.PendingChecks.Select(static pending => pending.Check));

@@ -44,7 +44,7 @@ internal static class TemporaryUses
             _ => "",
         };
         var checksum = Crc32C.Append(0, Encoding.UTF8.GetBytes($"{use.Record} {use.Part} {used.Spec.Name} {part}"));
-        return used.Spec.Kind != RecordKind.Type ? checksum : Crc32C.Append(checksum, SystemRecords.Encode(new TableDescriptor(
-            used.Id, used.Database, used.Spec with { Comment = null }, used.ColumnIds, 1, used.HomeRegion, used.EffectiveGoal)));
+        return used.Spec is not { Kind: RecordKind.Type, Columns: [_, var value] } ? checksum
+            : Crc32C.Append(checksum, value.DefinedType is { } copy ? copy.Definition.AsSpan() : Encoding.UTF8.GetBytes(value.SqlType!));
     }
 }

@@ -34,6 +34,11 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, invalid with { Detail = $"{invalid.Detail}; map the regions of the backup, or create the database first" });
         }
 
+        if (await DefinitionErrors.CheckCommentAsync(core, scope, database.Spec.Comment) is { } early)
+        {
+            return (null, early);
+        }
+
         var isSame = !manifest.Backup.IsForeign(core.View) && existing?.Id == manifest.DecodeDatabase().Id;
         var saved = manifest.Tables.Select(static table => (Entry: table, Record: table.DecodeTable())).ToList();
         var uses = new RestoredUses(core.View, database.Spec, saved.Select(static one => one.Record), isSame);

@@ -125,7 +125,7 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
     // The database may have other regions than the original had. A restored enum gets them, and one that is present must have them.
     private EnumType WithRegions(EnumType type)
     {
-        var next = _present.GetValueOrDefault(TypeRecords.IdOf(type)) is { } present
+        var next = _present.GetValueOrDefault(type.Identity.Record) is { } present
             ? (EnumType)(TypeRecords.Of(present) as EnumType ?? type).With(type.Identity)
             : database.Regions.Except(type.Labels).Aggregate(type, static (wider, region) => wider.Insert(wider.Labels.Length, region));
         return next.Extends(type) ? next : type;

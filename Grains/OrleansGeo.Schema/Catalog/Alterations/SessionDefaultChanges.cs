@@ -3,7 +3,7 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Schema;
 
 /// <summary>Changes the settings with which connections to a database begin. SQL has checked their names and values.</summary>
-internal sealed class SessionDefaultChanges(CatalogCommit commit, CatalogChanges changes)
+internal sealed class SessionDefaultChanges(GatewayServices core, CatalogCommit commit, CatalogChanges changes)
 {
     // Every change of a table writes them again, with the record of its database.
     private const int CountMax = 50;
@@ -20,6 +20,12 @@ internal sealed class SessionDefaultChanges(CatalogCommit commit, CatalogChanges
 
     public async Task<GeoResult<DatabaseInfo>> SetAsync(RequestState scope, SetSessionDefault request)
     {
+        var comment = request.Name == SetSessionDefault.Comment ? request.Value : null;
+        if (await DefinitionErrors.CheckCommentAsync(core, scope, comment) is { } early)
+        {
+            return scope.Fail<DatabaseInfo>(early);
+        }
+
         var anchor = SystemKeys.Database(request.Database);
         var body = RequestIds.Hash($"set default {request.Name?.Length} {request.Value?.Length} {request.Name} {request.Value}");
         var end = await commit.RunAsync(scope, new(request.Database, anchor, scope.Options.IdempotencyKey, body), [anchor], found =>

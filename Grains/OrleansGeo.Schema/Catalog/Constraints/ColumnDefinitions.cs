@@ -1,5 +1,4 @@
 using OrleansGeo.Expressions;
-using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Schema;
 
@@ -21,7 +20,7 @@ internal static class ColumnDefinitions
         }
 
         var type = StoredType.Of(column.Type);
-        if (column.SqlType is not null && TryParseType(column.Name, column.SqlType, out type) is { } unknown)
+        if (column.SqlType is not null && TryReadType(column, out type) is { } unknown)
         {
             return unknown;
         }
@@ -33,11 +32,8 @@ internal static class ColumnDefinitions
         }
 
         var hasOwnType = column is { SequenceType: { } own, Sequence: not null } && own != type.Sql.Name;
-        normal = column with
-        {
-            SqlType = type.IsDeclared ? type.WithDomain.Declaration : null,
-            SequenceType = hasOwnType ? column.SequenceType : null,
-        };
+        normal = type.IsDeclared ? column.WithType(type.WithDomain) : column;
+        normal = normal with { SequenceType = hasOwnType ? column.SequenceType : null };
         return (column.Default is { IsNull: false }, column.DefaultFunction is not null, column.Sequence is not null) switch
         {
             (false, false, false) => null,
@@ -50,17 +46,22 @@ internal static class ColumnDefinitions
         };
     }
 
-    /// <summary>Reads a declared type. Returns null if a column can have it.</summary>
-    public static GeoError? TryParseType(string column, string text, out StoredType type)
+    /// <summary>Reads the declared type of a column. Returns null if a column can have it.</summary>
+    public static GeoError? TryReadType(ColumnSpec column, out StoredType type)
     {
         try
         {
-            if (text.Length > GeoLimits.ExpressionBytesMax)
+            if (column.SqlType!.Length > GeoLimits.ExpressionBytesMax)
             {
                 throw new SqlException(SqlStates.LimitExceeded, "the name is too long");
             }
 
-            type = StoredType.Declared(SchemaExpressions.ParseType(text));
+            // The text of a client may have rules that cannot be bound.
+            type = RowLayout.TypeOf(column);
+            for (var domain = type.WithDomain.Domain; domain is not null; domain = domain.Base.Domain)
+            {
+                _ = domain.Rules.All.Select(static rule => rule.Bound).ToList();
+            }
 
             // Without a length, this type keeps trailing spaces, and has no name that reads as the same type again.
             if ((type.Sql.Element ?? type.Sql) is { Kind: TypeKind.Char, Length: null })
@@ -73,7 +74,8 @@ internal static class ColumnDefinitions
         catch (SqlException error)
         {
             type = null!;
-            return DefinitionErrors.Of(error.State, "bad-sql-type", $"the SQL type of {column} is invalid: {error.Message}", column);
+            return DefinitionErrors.Of(
+                error.State, "bad-sql-type", $"the SQL type of {column.Name} is invalid: {error.Message}", column.Name);
         }
     }
 

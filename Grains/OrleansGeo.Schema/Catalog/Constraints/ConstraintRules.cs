@@ -92,7 +92,8 @@ internal static class ConstraintRules
             .Concat(table.Indexes.SelectMany(static index => index.Columns.Where(IndexSpec.IsExpression).Append(index.Predicate)))
             .Sum(static text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > GeoLimits.ExpressionBytesMax
             ? TooMany($"the expressions of checks, defaults and indexes of a table can have at most {GeoLimits.ExpressionBytesMax} bytes")
-        : TableExpressions.In(table).Sum(static one => (long?)one.Tree?.Nodes.Length + one.Tree?.Links.Sum(static link => link.Name.Length))
+        : TableExpressions.In(table).Sum(static one =>
+                (long?)one.Tree?.Nodes.Length + one.Tree?.Links.Sum(static link => link.Type?.Definition.Length ?? link.Name.Length))
             > TreeBytesMax ? TooMany("the expressions of checks, defaults and indexes of the table are too large")
         : null;
 

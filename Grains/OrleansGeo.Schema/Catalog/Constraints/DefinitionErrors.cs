@@ -12,16 +12,12 @@ internal static class DefinitionErrors
     public static GeoError Unsupported(string code, string detail, string field) => Of(SqlStates.FeatureNotSupported, code, detail, field);
 
     /// <summary>Returns null unless a valid table needs a newer version than the cluster has.</summary>
-    public static async ValueTask<GeoError?> CheckVersionAsync(GatewayServices core, RequestState scope, TableSpec table)
-    {
-        if (FindNeedOfFourth(table) is not { } reason)
-        {
-            return null;
-        }
+    public static ValueTask<GeoError?> CheckVersionAsync(GatewayServices core, RequestState scope, TableSpec table) =>
+        RequireFourthAsync(core, scope, FindNeedOfFourth(table));
 
-        var error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, reason, null);
-        return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
-    }
+    /// <summary>Does the same for the comment of a database.</summary>
+    public static ValueTask<GeoError?> CheckCommentAsync(GatewayServices core, RequestState scope, string? comment) =>
+        RequireFourthAsync(core, scope, comment is null ? null : "a database has a comment");
 
     /// <summary>Returns the reason why a table needs <see cref="ClusterVersion.Fourth"/>, or null.</summary>
     public static string? FindNeedOfFourth(TableSpec table)
@@ -48,8 +44,18 @@ internal static class DefinitionErrors
             return $"the column {owner.Name} owns several sequences, or has an identity with limits or a comment";
         }
 
-        var renamed = table.Columns.FirstOrDefault(
-            static column => TypeRecords.Parse(column.SqlType)?.WithoutDomain.Definition is EnumType { Origins.IsEmpty: false });
-        return renamed is null ? null : $"the enum of {renamed.Name} has a renamed value";
+        return DescriptorCodec.VersionOf(table) < (byte)ClusterVersion.Fourth ? null
+            : $"the definition of the {RowlessObjects.Describe(table)} has a newer format";
+    }
+
+    private static async ValueTask<GeoError?> RequireFourthAsync(GatewayServices core, RequestState scope, string? reason)
+    {
+        if (reason is null)
+        {
+            return null;
+        }
+
+        var error = await core.RequireVersionAsync(scope, ClusterVersion.Fourth, reason, null);
+        return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
     }
 }

@@ -1,4 +1,5 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Schema;
 
@@ -7,23 +8,27 @@ internal static class TypeChanges
 {
     private const string Field = "sqlType";
 
+    /// <summary>Returns the request that gives a column of a table the type that it has here.</summary>
+    public static SetSqlType RequestFor(TableRef table, ColumnSpec column) =>
+        new(table, column.Name, column.SqlType!) { DefinedType = column.DefinedType };
+
     /// <summary>Returns null if a column can get a declared type, provided that its values fit.</summary>
     /// <param name="table">The table.</param>
     /// <param name="position">The position of the column.</param>
-    /// <param name="sqlType">The type.</param>
+    /// <param name="declared">The column with that type.</param>
     /// <param name="changed">The next version of the table, with that type.</param>
-    public static GeoError? TryApply(TableDescriptor table, int position, string sqlType, out TableDescriptor changed)
+    public static GeoError? TryApply(TableDescriptor table, int position, ColumnSpec declared, out TableDescriptor changed)
     {
         changed = IndexSteps.Newer(table);
         var (column, from) = (table.Spec.Columns[position], RowLayout.Of(table).Types[position]);
-        if ((ColumnDefinitions.TryParseType(column.Name, sqlType, out var to) ?? GeneratedColumnRules.CheckTypeChange(table.Spec, column)
+        if ((ColumnDefinitions.TryReadType(declared, out var to) ?? GeneratedColumnRules.CheckTypeChange(table.Spec, column)
             ?? CheckConversion(table, column, from, to)) is { } refused)
         {
             return refused;
         }
 
         changed = to.Storage == from.Storage ? changed : ColumnChanges.Widen(changed, position, to.Storage);
-        var typed = changed.Spec.Columns[position] with { SqlType = to.WithDomain.Declaration };
+        var typed = changed.Spec.Columns[position].WithType(to.WithDomain);
         var next = changed with { Spec = changed.Spec with { Columns = changed.Spec.Columns.SetItem(position, typed) } };
         if (TryFollow(table.Spec, position, ref next) is { } unfit)
         {

@@ -63,7 +63,7 @@ internal static class TypeLinks
 
         foreach (var (column, next) in table.Spec.Columns.Zip(changes))
         {
-            if (next is not null && TypeRecords.Parse(column.SqlType) is { } copy
+            if (next is not null && TypeRecords.In(column) is { } copy
                 && !(TypeCopies.KeepsValues(copy, next) && TypeCopies.MeetsConstraints(copy, next)))
             {
                 return Changed(table, column);

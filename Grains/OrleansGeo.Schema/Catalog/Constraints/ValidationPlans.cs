@@ -1,4 +1,5 @@
 using OrleansGeo.Expressions;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Schema;
 
@@ -65,18 +66,20 @@ internal static class ValidationPlans
     }
 
     // A check must hold under both types, so a table has either a new type or new checks.
-    public static (ValidationPlan?, GeoError?) OfType(TableDescriptor table, string column, string sqlType, string operation)
+    public static (ValidationPlan?, GeoError?) OfType(TableDescriptor table, SetSqlType set, string operation)
     {
-        var (position, changed) = (table.IndexOf(column), table);
+        var (column, position, changed) = (set.Column, table.IndexOf(set.Column), table);
+        var declared = new ColumnSpec(column, DatumType.None) { SqlType = set.SqlType, DefinedType = set.DefinedType };
         if ((ColumnRules.CheckExists(table, column) ?? Busy(table.PendingType?.Operation ?? table.PendingChecks.FirstOrDefault()?.Operation)
-            ?? TypeChanges.TryApply(table, position, sqlType, out changed)) is { } refused)
+            ?? TypeChanges.TryApply(table, position, declared, out changed)) is { } refused)
         {
             return (null, refused);
         }
 
         var (id, type) = (table.ColumnIds[position], changed.Spec.Columns[position].SqlType!);
         var isNeeded = TypeChanges.NeedsValidation(table, changed, position);
-        var next = isNeeded ? IndexSteps.Newer(table) with { PendingType = new(operation, id, type) } : changed;
+        var pending = new PendingType(operation, id, type) { DefinedType = set.DefinedType };
+        var next = isNeeded ? IndexSteps.Newer(table) with { PendingType = pending } : changed;
         return (new(
             ValidationKinds.SetType, $"give the column {column} the type {type}", id, TableHistory.KeepColumns(table, next),
             IsDone: !isNeeded, changed.Spec), null);

@@ -26,7 +26,7 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
     public async Task<CatalogEnd> SetTypeAsync(RequestState scope, TableRef name, string column, string sqlType) => await SettleAsync(
         scope, await BeginAsync(
             scope, name, $"set type {name.Database} {name.Table} {column} {sqlType}",
-            (table, id) => WithoutDefinedType(ValidationPlans.OfType(table, column, sqlType, id))));
+            (table, id) => WithoutDefinedType(ValidationPlans.OfType(table, new(name, column, sqlType), id))));
 
     public async Task<CatalogEnd> AddForeignKeyAsync(RequestState scope, TableRef name, ForeignKeySpec given)
     {
@@ -60,7 +60,7 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
     // No use shows a pending type, so its enum or domain could be changed or dropped while the operation runs.
     private static (ValidationPlan?, GeoError?) WithoutDefinedType((ValidationPlan? Plan, GeoError? Error) planned) =>
-        TypeRecords.Parse(planned.Plan?.Table?.PendingType?.SqlType) is null ? planned
+        TypeDeclaration.NamedIn(planned.Plan?.Table?.PendingType?.SqlType) is [] ? planned
         : (null, DefinitionErrors.Unsupported("bad-sql-type", "only ALTER TABLE of SQL can give a column an enum or domain", "sqlType"));
 
     private Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, string content, Planner planner) =>

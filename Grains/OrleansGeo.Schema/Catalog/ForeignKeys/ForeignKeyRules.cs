@@ -141,7 +141,7 @@ internal static class ForeignKeyRules
     // A column as it is, and as it will be if the running change of its type succeeds.
     private static ColumnSpec[] FormsOf(TableDescriptor table, int id) =>
         table.Spec.Columns[table.ColumnIds.IndexOf(id)] is var column && table.PendingType is { } next && next.ColumnId == id
-            ? [column, column with { SqlType = next.SqlType }]
+            ? [column, next.ApplyTo(column)]
             : [column];
 
     private static bool IgnoresPadding(TableDescriptor child, int id, TableDescriptor parent, int parentId) => ReferencedKey.IgnoresPadding(

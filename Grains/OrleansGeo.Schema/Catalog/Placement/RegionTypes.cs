@@ -10,7 +10,7 @@ internal static class RegionTypes
 
     /// <summary>Returns the enum of the region column of a table, or null.</summary>
     public static EnumType? EnumOf(TableSpec table, TableLocality locality) => locality is TableLocality.RegionalByRow byRow
-        ? TypeRecords.Parse(table.Columns.FirstOrDefault(column => column.Name == byRow.Column)?.SqlType)?.Enum
+        ? TypeRecords.In(table.Columns.FirstOrDefault(column => column.Name == byRow.Column))?.Enum
         : null;
 
     /// <summary>Returns null unless that enum lacks one of some regions.</summary>

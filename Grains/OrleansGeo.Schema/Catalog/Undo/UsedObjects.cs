@@ -66,7 +66,7 @@ internal static class UsedObjects
     };
 
     private static bool HasSameType(ColumnSpec then, ColumnSpec now) =>
-        (TypeRecords.Parse(then.SqlType), TypeRecords.Parse(now.SqlType)) is ({ } copy, { } next)
+        (TypeRecords.In(then), TypeRecords.In(now)) is ({ } copy, { } next)
             ? TypeCopies.KeepsValues(copy, next)
             : (then.Type, then.SqlType) == (now.Type, now.SqlType);
 

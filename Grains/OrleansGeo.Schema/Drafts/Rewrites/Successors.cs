@@ -23,7 +23,7 @@ internal static class Successors
         }
 
         var (spec, origins) = change is TableReplacement.Rewrite rewrite
-            ? (TableLocalityChanges.Apply(SpecOf(table, rewrite.Spec), rewrite.Move), rewrite.Origins)
+            ? (TableLocalityChanges.Apply(SpecOf(table, rewrite), rewrite.Move), rewrite.Origins)
             : (table.Spec, OriginsOf(table, (TableReplacement.Truncate)change));
         if (change is TableReplacement.Rewrite && CatalogRules.Check(spec, database, out spec) is { } invalid)
         {
@@ -57,6 +57,10 @@ internal static class Successors
         static IEnumerable<(string, long)> IndexesOf(TableDescriptor one) =>
             one.Spec.Indexes.Zip(one.IndexStates, static (index, state) => (index.Name, state.Id));
     }
+
+    private static TableSpec SpecOf(TableDescriptor table, TableReplacement.Rewrite rewrite) => rewrite.RenamesLabel
+        ? SpecOf(table, rewrite.Spec) with { Triggers = rewrite.Spec.Triggers, Locality = rewrite.Spec.Locality }
+        : SpecOf(table, rewrite.Spec);
 
     private static TableSpec SpecOf(TableDescriptor table, TableSpec next) => table.Spec with
     {

@@ -37,6 +37,12 @@ internal abstract record TableReplacement
     {
         /// <summary>The locality and the goal that the successor gets instead of those of the table.</summary>
         public TableMove Move { get; init; } = new();
+
+        /// <summary>
+        /// True for RENAME VALUE. The successor then also takes the triggers and the rule of regions from <see cref="Spec"/>. Its foreign
+        /// keys need no test, because the statement converts both of their tables in the same way.
+        /// </summary>
+        public bool RenamesLabel { get; init; }
     }
 
     /// <summary>Removes all rows.</summary>

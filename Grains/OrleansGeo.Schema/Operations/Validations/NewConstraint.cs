@@ -97,7 +97,7 @@ internal abstract class NewConstraint
 
         public override bool RewritesValues { get; } =
             table.Spec.Columns[table.ColumnIds.IndexOf(pending.ColumnId)] is var column
-            && TypeChanges.RevealsForms(RowLayout.TypeOf(column), RowLayout.TypeOf(column with { SqlType = pending.SqlType }));
+            && TypeChanges.RevealsForms(RowLayout.TypeOf(column), RowLayout.TypeOf(pending.ApplyTo(column)));
 
         private int Position => table.ColumnIds.IndexOf(pending.ColumnId);
 
@@ -121,7 +121,8 @@ internal abstract class NewConstraint
         // The column may have got a default or an index meanwhile.
         public override GeoError? TryAccept(out TableDescriptor next)
         {
-            var error = TypeChanges.TryApply(table with { PendingType = null }, Position, pending.SqlType, out next);
+            var declared = pending.ApplyTo(table.Spec.Columns[Position]);
+            var error = TypeChanges.TryApply(table with { PendingType = null }, Position, declared, out next);
             next = TableHistory.KeepColumns(table, next);
             return error;
         }

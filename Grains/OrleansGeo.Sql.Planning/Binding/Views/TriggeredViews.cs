@@ -29,6 +29,6 @@ internal static class TriggeredViews
         column with
         {
             Type = type,
-            Default = TypeDeclarations.DefaultOf(type.Domain) is { } value ? new ColumnDefault.Evaluated(() => value) : null,
+            Default = type.Domain?.Rules.Default is { } value ? new ColumnDefault.Evaluated(() => value.Bound) : null,
         };
 }

@@ -3,10 +3,15 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses COMMENT ON, after its first word.</summary>
 internal static class CommentParser
 {
-    public static CommentStatement Parse(TokenCursor tokens, int start)
+    public static DefinitionStatement Parse(TokenCursor tokens, int start)
     {
         tokens.Expect("on");
         var kind = tokens.Take(TokenKind.Word).Text;
+        if (kind == "database")
+            return new AlterDatabaseStatement(tokens.TakeName(), new DatabaseAction.SetComment(ParseText(tokens))) { Command = "COMMENT" };
+        if (kind == "constraint" && tokens.Peek(2).Is("domain") && !tokens.Peek(3).Is("is") && !tokens.Peek(3).Is("."))
+            return ParseOfDomain(tokens);
+
         var statement = kind switch
         {
             "schema" => new(CommentSubject.Schema, Unqualified(tokens.TakeName()), null, null),
@@ -45,12 +50,17 @@ internal static class CommentParser
         };
     }
 
+    private static AlterTypeStatement ParseOfDomain(TokenCursor tokens)
+    {
+        var check = tokens.TakeName();
+        tokens.Expect("on", "domain");
+        return new("COMMENT", DefinitionParser.ParseName(tokens), true, new TypeAction.SetCheckComment(check, ParseText(tokens)));
+    }
+
     private static CommentStatement ParseConstraint(TokenCursor tokens)
     {
         var name = tokens.TakeName();
         tokens.Expect("on");
-        if (tokens.At("domain") && !tokens.Peek(1).Is("is") && !tokens.Peek(1).Is("."))
-            throw SqlException.Unsupported("a comment on a constraint of a domain", tokens.Offset);
         return new(CommentSubject.Constraint, DefinitionParser.ParseName(tokens), name, null);
     }
 }

@@ -167,6 +167,8 @@ internal closed record DatabaseAction
     /// <summary>SET or RESET of a setting of connections. A name of null stands for all, and a value of null removes the default.</summary>
     public sealed record SetDefault(string? Name, string? Value) : DatabaseAction;
 
+    public sealed record SetComment(string? Text) : DatabaseAction;
+
     public sealed record AddRegion(bool IfNotExists, Identifier Region) : DatabaseAction;
 
     public sealed record DropRegion(bool IfExists, Identifier Region) : DatabaseAction;

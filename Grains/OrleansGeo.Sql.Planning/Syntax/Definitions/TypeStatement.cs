@@ -41,4 +41,6 @@ internal abstract record TypeAction
     public sealed record RenameCheck(Identifier Name, Identifier Next) : TypeAction;
 
     public sealed record ValidateCheck(Identifier Name) : TypeAction;
+
+    public sealed record SetCheckComment(Identifier Name, string? Text) : TypeAction;
 }

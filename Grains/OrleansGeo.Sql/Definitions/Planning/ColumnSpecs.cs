@@ -20,11 +20,8 @@ internal static class ColumnSpecs
 
         var serial = SerialType(definition.Type);
         var type = TypeOf(serial is null ? definition.Type : definition.Type with { Name = serial }, definition.Collation, table.Catalog);
-        var column = new ColumnSpec(name, type.Storage, definition.IsNullable ?? true)
-        {
-            SqlType = type.WithDomain.Declaration,
-            Hidden = definition.IsHidden,
-        };
+        var column = new ColumnSpec(name, type.Storage, definition.IsNullable ?? true) { Hidden = definition.IsHidden }
+            .WithType(type.WithDomain);
         if (serial is null && definition.Identity is null)
         {
             return WithDefault(column, definition.Default, table);

@@ -34,6 +34,10 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
                     Excuse = DefinitionPlan.Excuse(drop.IfExists, "database-not-found", missing),
                 });
                 break;
+            case AlterDatabaseStatement { Action: DatabaseAction.SetComment } when database is null:
+                // PostgreSQL only warns, because a dump may name the database from which it was taken.
+                plan.Skip(isExcused: name != CatalogSnapshot.DefaultDatabase, missing);
+                break;
             default:
                 Alter(database?.Spec ?? throw missing, ((AlterDatabaseStatement)statement).Action);
                 break;
@@ -112,6 +116,11 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
             case DatabaseAction.SetDefault set:
                 var value = set.Name is { } setting ? SessionSettings.ReadDefault(setting, set.Value) : null;
                 plan.Add(new DefinitionStep.OnDatabase(new SetSessionDefault(spec.Name, set.Name, value)));
+                break;
+            case DatabaseAction.SetComment { Text.Length: > TableComments.CharsMax }:
+                throw new SqlException(SqlStates.LimitExceeded, $"a comment can have {TableComments.CharsMax} characters", plan.Offset);
+            case DatabaseAction.SetComment comment:
+                plan.Add(new DefinitionStep.OnDatabase(new SetSessionDefault(spec.Name, SetSessionDefault.Comment, comment.Text)));
                 break;
             default:
                 Set(spec, ((DatabaseAction.Set)action).Settings);

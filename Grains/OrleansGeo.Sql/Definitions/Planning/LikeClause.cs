@@ -76,6 +76,7 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
             GeneratedAs = Has(LikeParts.Generated) ? column.GeneratedAs : null,
             Tree = Has(column.GeneratedAs is null ? LikeParts.Defaults : LikeParts.Generated) ? column.Tree : null,
             SqlType = column.SqlType,
+            DefinedType = column.DefinedType,
             Hidden = column.Hidden,
         };
 

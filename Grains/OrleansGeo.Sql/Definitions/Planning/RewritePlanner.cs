@@ -17,6 +17,9 @@ internal sealed class RewritePlanner(TableDescriptor before)
     /// <summary>True once a change needs a rewrite.</summary>
     public bool IsNeeded { get; set; }
 
+    /// <inheritdoc cref="TableReplacement.Rewrite.RenamesLabel"/>
+    public bool RenamesLabel { get; set; }
+
     public void NoteAdded(ColumnSpec column) => _origins[column.Name] = new(-1) { Added = column };
 
     public void NoteRenamed(string column, string name) => _origins[name] = _origins[column];
@@ -40,7 +43,7 @@ internal sealed class RewritePlanner(TableDescriptor before)
         plan.Steps.Clear();
         plan.Steps.AddRange(drops);
         ImmutableArray<ColumnOrigin> origins = [.. next.Columns.Select(column => _origins[column.Name])];
-        plan.Add(new DefinitionStep.Replace(new TableReplacement.Rewrite(before, next, origins)));
+        plan.Add(new DefinitionStep.Replace(new TableReplacement.Rewrite(before, next, origins) { RenamesLabel = RenamesLabel }));
         plan.Steps.AddRange(later);
         if (before.Spec.Expiry is { Column: null })
         {

@@ -1,4 +1,4 @@
-using OrleansGeo.Requests;
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -153,7 +153,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     {
         var name = _column.Name;
         steps.FreeColumn(name);
-        var call = new SetSqlType(steps.Table.Name, name, _to.WithDomain.Declaration);
+        var call = TypeChanges.RequestFor(steps.Table.Name, _column.WithType(_to.WithDomain));
         steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
         steps.Plan.MayRound |= MayRound;
         if (From.Storage != _to.Storage)
@@ -188,7 +188,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     // As in PostgreSQL, USING does not apply to the default, and the default keeps its expression.
     private ColumnSpec Converted()
     {
-        var next = _column with { Type = _to.Storage, SqlType = _to.WithDomain.Declaration };
+        var next = _column.WithType(_to.WithDomain) with { Type = _to.Storage };
         next = ResetsSequenceType ? next with { SequenceType = null } : next;
         if (_column.Sequence is not null && !_to.Sql.IsInteger && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment))
         {

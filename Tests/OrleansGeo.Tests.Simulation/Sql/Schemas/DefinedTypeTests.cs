@@ -150,6 +150,9 @@ public sealed class DefinedTypeTests
         Assert.Equal("needed-object-missing", Refusal("text ENUM public.mood OID 5 ('a')"));
         Assert.Equal("bad-sql-type", Refusal($"text ENUM public.mood OID {TypeRecords.OidOf(Host.TableOf("people").Id)} ('a')"));
         Assert.Equal("bad-sql-type", Refusal("text ENUM public.mood OID 5 (a)"));
+        Assert.Equal("bad-sql-type", Refusal($"{mood.SqlType} DOMAIN public.d OID 5 DEFAULT 'wrong('"));
+        Assert.Null(Refusal(mood.SqlType!));
+        Assert.Equal(mood.DefinedType, Host.TableOf("t").Spec.Columns[0].DefinedType);
         Host.Expect("ok DROP TABLE people\n2BP01 DROP TYPE mood");
 
         string? Refusal(string type) => Story.Cluster.Try((store, options) =>
@@ -171,8 +174,9 @@ public sealed class DefinedTypeTests
             ok CREATE TABLE u (id int PRIMARY KEY, r place AS ({Rule}) STORED) LOCALITY REGIONAL BY ROW AS r
             ok INSERT INTO t VALUES (1, 'us-west1'), (2, DEFAULT), (3, DEFAULT); INSERT INTO u VALUES (1), (2)
             42P16 ALTER DATABASE two ADD REGION "europe-west1"
-            0A000 ALTER TYPE place RENAME VALUE 'us-west1' TO 'west'
-            ok ALTER TYPE place ADD VALUE 'europe-west1'
+            42P16 ALTER TYPE place RENAME VALUE 'us-west1' TO 'west'
+            ok ALTER TYPE place ADD VALUE 'europe'
+            ok ALTER TYPE place RENAME VALUE 'europe' TO 'europe-west1'
             """,
             "two");
         Ok(Host.Define("ALTER DATABASE two ADD REGION \"europe-west1\"", "two"));
@@ -206,6 +210,59 @@ public sealed class DefinedTypeTests
 
     [Long]
     [Fact]
+    public void A_rule_of_regions_follows_a_renamed_label()
+    {
+        Host.Expect("""ok CREATE DATABASE two PRIMARY REGION "us-east1" REGIONS "us-west1" """);
+        Host.Expect($"ok {Types}; {People}", "two");
+        var mood = Host.TableOf("people", "two").Spec.Columns[1] with { Nullable = false };
+        var rule = new RegionRule([new("us-west1", [new("m", [Value("ok")])]), new("us-east1", [])]);
+        var table = new TableSpec(
+            "t", [mood, new("id", DatumType.Int64, false), new("r", DatumType.String, false)], ["m", "id"],
+            new TableLocality.RegionalByRow("r", rule));
+        Story.Cluster.Do((store, options) => store.CreateTableAsync("two", table, options, default));
+
+        Host.Expect(
+            """
+            ok INSERT INTO t VALUES ('ok', 1), ('sad', 2)
+            ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
+            ok INSERT INTO t VALUES ('fine', 3)
+            23505 INSERT INTO t VALUES ('fine', 1)
+            """,
+            "two");
+
+        Assert.Equal("1 us-west1; 3 us-west1", Host.Define("SELECT id, r FROM t WHERE m = 'fine' ORDER BY id", "two").Text());
+    }
+
+    [Fact]
+    public void A_type_is_stored_as_its_text_until_it_changes_after_the_upgrade()
+    {
+        var loses = Host.Cluster.Net.Loses;
+        OlderBuild.Keep(Host);
+        Host.Expect($"""
+            ok {Types}; CREATE DOMAIN good AS mood DEFAULT 'ok' CHECK (VALUE >= 'ok'::mood); CREATE TABLE t (id positive, g good)
+            ok CREATE FUNCTION f(m mood DEFAULT 'ok', t text DEFAULT 'ok') RETURNS text LANGUAGE sql AS 'SELECT m::text || t'
+            ok CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.id := NEW.id + 10; RETURN NEW; END'
+            ok CREATE TRIGGER mark BEFORE INSERT ON t FOR EACH ROW WHEN (NEW.g::mood = 'ok') EXECUTE FUNCTION mark()
+            ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'; ALTER TYPE mood RENAME TO feeling; INSERT INTO t (id) VALUES (1)
+            55000 COMMENT ON CONSTRAINT good_check ON DOMAIN good IS 'new'
+            55000 COMMENT ON DATABASE {SqlHost.Database} IS 'new'
+            """);
+        Assert.All(Host.Cluster.View.Tables.Values, static one => Assert.InRange(DescriptorCodec.VersionOf(one.Info), 1, 3));
+        Assert.Equal("11 fine fineok", Host.Define("SELECT *, f() FROM t").Text());
+
+        Host.Cluster.Net.Loses = loses;
+        OlderBuild.SetVersion(Host, ClusterVersion.Fourth);
+        Host.Expect("ok ALTER TYPE feeling RENAME VALUE 'fine' TO 'calm'\nok INSERT INTO t (id) VALUES (2)\n23514 UPDATE t SET g = 'sad'");
+
+        var columns = Host.TableOf("t").Spec.Columns;
+        long IdOf(string type) => Host.Cluster.View.FindTable(new(SqlHost.Database, type))!.Info.Id;
+        Assert.Null(columns[0].DefinedType);
+        Assert.Equal((IdOf("good"), IdOf("feeling")), (columns[1].DefinedType!.Record, columns[1].DefinedType!.Base!.Value));
+        Assert.Equal("11 calm calmok; 12 calm calmok", Host.Define("SELECT *, f() FROM t ORDER BY id").Text());
+    }
+
+    [Long]
+    [Fact]
     [ShowsPlantedBug(TypeLinks.BugKeepsOldCopies, "type-changed")]
     public void A_table_that_comes_back_gets_the_present_types()
     {
@@ -230,6 +287,7 @@ public sealed class DefinedTypeTests
     {
         Fill();
         Host.Expect("ok CREATE DOMAIN good AS mood CHECK (VALUE > 'sad'::mood); ALTER TABLE people ADD g good");
+        Host.Expect($"ok COMMENT ON DATABASE {SqlHost.Database} IS 'saved'");
         Story.Cluster.BackUp(BackupStory.Spec("full"));
         Host.Expect("ok ALTER TYPE mood ADD VALUE 'wild'");
         var alone = new RestoreSpec(new("main", "full"), SqlHost.Database) { Tables = BackupStory.Pairs(("people", "again")) };
@@ -237,6 +295,7 @@ public sealed class DefinedTypeTests
         Story.Cluster.End(Story.Cluster.BeginRestore("full", "other"));
         Story.Cluster.End(Story.Cluster.Do((store, options) => store.RestoreBackupAsync(alone, options, default)));
 
+        Assert.Equal("saved", Host.Cluster.View.Databases["other"].Spec.Comment);
         Host.Expect("ok INSERT INTO again VALUES (4, 'wild'::mood, 'wild'); SELECT FROM again JOIN people USING (m)");
         Host.Expect(
             """
@@ -302,7 +361,7 @@ public sealed class DefinedTypeTests
         2BP01 DROP TYPE mood
         2BP01 DROP DOMAIN positive
         ok ALTER TYPE mood RENAME TO feeling; SELECT f(); ALTER TYPE feeling RENAME TO mood
-        0A000 ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
+        ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
         ok ALTER TYPE mood ADD VALUE 'calm'
         ok SELECT f(), f(ARRAY['calm'::mood])
         notice DROP TYPE mood CASCADE
@@ -325,12 +384,6 @@ public sealed class DefinedTypeTests
             0A000 CREATE DOMAIN d AS timestamptz CHECK (VALUE::date > '2020-01-01')
             0A000 CREATE SEQUENCE s; CREATE DOMAIN d AS int DEFAULT nextval('s')
             0A000 ALTER DOMAIN positive ADD CHECK (VALUE > 1) NOT VALID
-            ok CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
-            ok CREATE TRIGGER sad BEFORE INSERT ON people FOR EACH ROW WHEN (NEW.m = 'sad') EXECUTE FUNCTION f()
-            0A000 ALTER TYPE mood RENAME VALUE 'sad' TO 'low'
-            ok ALTER TYPE mood RENAME VALUE 'ok' TO 'good'
-            ok CREATE TABLE t (m mood REFERENCES people (m))
-            0A000 ALTER TYPE mood RENAME VALUE 'good' TO 'ok'
             """);
     }
 

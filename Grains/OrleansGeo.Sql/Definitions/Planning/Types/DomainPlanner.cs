@@ -33,9 +33,11 @@ internal sealed class DomainPlanner(TypeSteps steps)
             Find(domain, validate.Name);
         }
 
-        if (With(domain, rules) is var next && !next.Equals(domain))
+        var next = With(domain, rules);
+        var comments = CommentsAfter(action, domain, record.Spec.DomainComments);
+        if (!next.Equals(domain) || comments != record.Spec.DomainComments)
         {
-            steps.Redefine(record, next);
+            steps.Redefine(record, TypeRecords.With(record.Spec, steps.AsStored(next)) with { DomainComments = comments });
         }
     }
 
@@ -55,12 +57,12 @@ internal sealed class DomainPlanner(TypeSteps steps)
         return name.Text;
     }
 
-    private static DomainRules WithName(DomainType domain, DomainCheck check, Identifier name) => domain.Rules with
+    private static DomainRules WithName(DomainType domain, DomainRule check, Identifier name) => domain.Rules with
     {
-        Checks = domain.Rules.Checks.Replace(check, TypeDeclarations.CheckOf(FreeName(domain, name), check.Text, domain.Base)),
+        Checks = domain.Rules.Checks.Replace(check, check.WithName(FreeName(domain, name))),
     };
 
-    private DomainCheck? Find(DomainType domain, Identifier name, bool ifExists = false)
+    private DomainRule? Find(DomainType domain, Identifier name, bool ifExists = false)
     {
         if (!Has(domain, name.Text))
         {
@@ -69,6 +71,27 @@ internal sealed class DomainPlanner(TypeSteps steps)
         }
 
         return domain.Rules.Checks.FirstOrDefault(one => one.Name == name.Text);
+    }
+
+    private ImmutableSortedDictionary<string, string> CommentsAfter(
+        TypeAction action, DomainType domain, ImmutableSortedDictionary<string, string> comments)
+    {
+        var next = action switch
+        {
+            TypeAction.SetCheckComment { Text: null } set => comments.Remove(Find(domain, set.Name)!.Name),
+            TypeAction.SetCheckComment set => comments.SetItem(Find(domain, set.Name)!.Name, set.Text),
+            TypeAction.DropCheck drop => comments.Remove(drop.Name.Text),
+            TypeAction.RenameCheck rename when comments.TryGetValue(rename.Name.Text, out var text) =>
+                comments.Remove(rename.Name.Text).SetItem(rename.Next.Text, text),
+            _ => comments,
+        };
+        if (next.Values.Sum(static text => text.Length) > TableComments.CharsMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"the comments of a domain can have {TableComments.CharsMax} characters", steps.Plan.Offset);
+        }
+
+        return next;
     }
 
     private DomainRules WithCheck(DomainType domain, CheckSyntax check)
@@ -80,8 +103,7 @@ internal sealed class DomainPlanner(TypeSteps steps)
 
         var name = check.Name is { } given ? FreeName(domain, given)
             : DefinitionNames.Generated(domain.Identity.Name, [], "check", one => Has(domain, one));
-        var (text, _) = Store(check.Condition, TypeDeclarations.PlaceOfCheck(domain.Base));
-        var added = TypeDeclarations.CheckOf(name, text, domain.Base);
+        var added = Bind(name, check.Condition, TypeDeclarations.PlaceOfCheck(domain.Base), domain.Base);
         if (added.Bound.Contains(static node => TimeUses.Of(node) != TimeUse.None))
         {
             throw SqlException.Unsupported("a check of a domain that depends on TimeZone, DateStyle or IntervalStyle", check.Offset);
@@ -90,11 +112,14 @@ internal sealed class DomainPlanner(TypeSteps steps)
         return domain.Rules with { Checks = domain.Rules.Checks.Add(added) };
     }
 
-    private string? DefaultOf(WrittenExpression written, SqlType baseType) =>
-        Store(written, ExpressionPlace.OfDefault(baseType.WithoutDomain)) is (var text, not Constant { Value.IsNull: true }) ? text : null;
+    private DomainRule? DefaultOf(WrittenExpression written, SqlType baseType)
+    {
+        var rule = Bind(name: "", written, ExpressionPlace.OfDefault(baseType.WithoutDomain), baseType);
+        return rule.Bound is Constant { Value.IsNull: true } ? null : rule;
+    }
 
-    // Each column has a copy of its domain as text, which nodes read without a catalog.
-    private (string Text, Expression Bound) Store(WrittenExpression written, ExpressionPlace place)
+    // A cast tests a value at once, in code that has neither a catalog nor a session.
+    private DomainRule Bind(string name, WrittenExpression written, ExpressionPlace place, SqlType baseType)
     {
         var bound = new DefinitionBinder(steps.Catalog, steps.Context).Bind(written, place);
         if (bound.NeedsSession() || (place.Kind == PlaceKind.Check && !bound.IsImmutable()))
@@ -104,13 +129,13 @@ internal sealed class DomainPlanner(TypeSteps steps)
                 written.Syntax.Offset);
         }
 
-        var printed = new DefinitionPrinter(static _ => "VALUE", PrintStyle.Plain).Print(bound);
-        var text = TextExpression.TryRead(written.Text, place)?.Bound == bound ? written.Text : printed;
-        if (TextExpression.TryRead(text, place) is null)
+        // A domain depends only on its base.
+        if (bound.Contains(node => node.Type.Definition is { } used && !used.Equals(baseType.WithoutDomain.Definition))
+            || bound.OwnCollations().Any())
         {
-            throw SqlException.Unsupported("in a domain, a cast to another enum or domain", written.Syntax.Offset);
+            throw SqlException.Unsupported("in a domain, another enum or domain, or a user's collation,", written.Syntax.Offset);
         }
 
-        return (text, bound);
+        return TypeRecords.RuleOf(name, written.Text, bound, baseType);
     }
 }

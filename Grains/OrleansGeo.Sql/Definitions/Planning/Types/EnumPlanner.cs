@@ -30,17 +30,14 @@ internal sealed class EnumPlanner(TypeSteps steps)
 
     public void RenameLabel(TableDescriptor record, EnumType type, TypeAction.RenameLabel rename)
     {
-        var next = type.Rename(PositionOf(type, rename.Label), rename.Next);
-
-        // Older nodes cannot read origins.
-        next = steps.Catalog.Version >= ClusterVersion.Fourth ? next : new(next.Identity, next.Labels);
+        var next = (EnumType)steps.AsStored(type.Rename(PositionOf(type, rename.Label), rename.Next));
         if (type.Labels.Contains(rename.Next))
         {
             throw Exists(rename.Next);
         }
 
         steps.Redefine(record, next);
-        new LabelRewrites(steps, type, next, rename).Add(record);
+        new LabelRewrites(steps, next, rename).Add(record);
     }
 
     private int PositionOf(EnumType type, string label)

@@ -1,12 +1,15 @@
 using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>Plans the work of RENAME VALUE on the users of an enum. Rows store labels, so each table is rewritten.</summary>
-internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to, TypeAction.RenameLabel rename)
+internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.RenameLabel rename)
 {
+    private readonly RenamedLabel _renamed = new(to, rename.Label, rename.Next);
+
     public void Add(TableDescriptor type)
     {
         var (found, seen) = (new List<TableDescriptor> { type }, new HashSet<long>());
@@ -16,49 +19,52 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
             found.AddRange(users.Where(user => seen.Add(user.Identity)));
         }
 
-        foreach (var user in found[1..])
+        // A rewrite also changes the records at the other ends of its foreign keys, so the rewrites come last.
+        var changes = found[1..].Select(user => (User: user, Next: NextOf(user))).ToLookup(one => NeedsRewrite(one.User.Spec, one.Next));
+        foreach (var (user, next) in changes[false])
         {
-            if (FindObstacle(user) is { } use)
+            if (!TableLocalityChanges.AreSame(user, user with { Spec = next }))
             {
-                throw SqlException.Unsupported($"a new name for a label in {use}{RowlessObjects.Describe(user.Spec)}", steps.Plan.Offset);
+                steps.Redefine(user, next, user.Spec.View is null ? "changeType" : "changeView");
             }
+        }
 
-            if (user.Spec.View is { } view)
-            {
-                Redefine(user, view);
-            }
-            else if (user.Spec.Columns.Any(HasEnum))
-            {
-                Rewrite(user);
-            }
+        foreach (var (table, next) in changes[true])
+        {
+            Rewrite(table, next);
         }
     }
 
-    private bool IsOfEnum(SqlType? type) => type?.Definition?.Identity.Oid == from.Identity.Oid;
+    // Indexes and generated columns store the results of their trees.
+    private static IEnumerable<byte> StoredTreesOf(TableSpec table) => TableExpressions.In(table)
+        .Where(static one => one.Kind is PlaceKind.IndexPart or PlaceKind.IndexPredicate or PlaceKind.Generated)
+        .SelectMany(static one => one.Tree?.Nodes ?? []);
 
-    private bool HasEnum(ColumnSpec column) => IsOfEnum(TypeRecords.Parse(column.SqlType));
+    private bool NeedsRewrite(TableSpec record, TableSpec next) => record.Kind == RecordKind.Table
+        && (record.Columns.Any(_renamed.IsIn) || !StoredTreesOf(record).SequenceEqual(StoredTreesOf(next)));
 
-    private string? FindObstacle(TableDescriptor user)
+    private TableSpec NextOf(TableDescriptor user)
     {
-        var ids = user.ColumnIds.Where((_, i) => HasEnum(user.Spec.Columns[i])).ToHashSet();
-        if (user.Spec.Kind == RecordKind.Type)
+        if (user.PendingChecks.Any(static pending => pending.Check.Tree?.Links.Any(static link => link.Type is not null) == true))
         {
-            return "the base of ";
+            throw new SqlException(
+                SqlStates.ObjectInUse, $"a new check of {user.Spec.Name} is testing its rows; wait until that ends", steps.Plan.Offset);
         }
 
-        if (user.Spec.ForeignKeys.Any(key => ids.Overlaps(key.Link!.ColumnIds)) || user.Referrers.Any(one => ids.Overlaps(one.ColumnIds)))
+        var regions = steps.Catalog.Database.Regions.Concat(user.Partitions.Select(static one => one.Region));
+        if (_renamed.IsIn(RegionTypes.EnumOf(user.Spec, user.Spec.Locality)?.Type) && regions.Contains(rename.Label))
         {
-            return "a foreign key of ";
+            throw new SqlException(
+                SqlStates.InvalidTableDefinition,
+                $"the label \"{rename.Label}\" is a region, so the region column of {user.Spec.Name} needs it", steps.Plan.Offset);
         }
 
-        if (from.Equals(RegionTypes.EnumOf(user.Spec, user.Spec.Locality)))
+        var next = _renamed.ApplyTo(user);
+        return next with
         {
-            return "the region column of ";
-        }
-
-        var texts = user.Spec.Routines.Select(static one => one.Text).Concat(user.Spec.Triggers.Select(static one => one.Condition ?? ""));
-        var isLinked = ObjectUses.UsesInTrees(user).Any(use => use.Record == TypeRecords.IdOf(from));
-        return isLinked || texts.Any(MayBeIn) ? "an expression of " : null;
+            View = next.View is { } view && MayBeIn(view.Query) ? WithLiterals(next.Name, view) : next.View,
+            Routines = [.. next.Routines.Zip(StoredRoutines.In(user.Spec), WithLiterals)],
+        };
     }
 
     // True if a text has the label as a literal of any type.
@@ -70,7 +76,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
     // An equal literal may be a string, or of another enum.
     private LiteralEdit? EditOf(Token literal, List<SqlType> read)
     {
-        if (read.Find(IsOfEnum) is not { } type || Renamed(literal, isArray: type.Element is not null) is not { } next)
+        if (read.Find(_renamed.IsIn) is not { } type || Renamed(literal, isArray: type.Element is not null) is not { } next)
         {
             return null;
         }
@@ -83,64 +89,61 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType from, EnumType to,
         return new(literal, Identifiers.QuoteText(next));
     }
 
-    private void Redefine(TableDescriptor view, ViewSpec spec)
+    private ViewSpec WithLiterals(string view, ViewSpec spec)
     {
-        if (!MayBeIn(spec.Query))
-        {
-            return;
-        }
-
         var (tables, types) = (steps.Catalog.ForQueries(), new LiteralTypes());
-        var named = tables.FindTable(view.Spec.Name)!.View!;
+        var named = tables.FindTable(view)!.View!;
         ViewBinder.BindAlone(named, tables, new() { Literals = types });
 
         // The stored text lacks the names of objects, so its literals have other offsets.
         var edits = LiteralEdit.StringsIn(spec.Query)
             .Zip(LiteralEdit.StringsIn(named.Query), (stored, bound) => EditOf(stored, types.At(bound.Offset)))
             .OfType<LiteralEdit>().ToList();
-        if (edits.Count > 0)
+        var names = spec.Names.Select(name => name with
         {
-            var names = spec.Names.Select(name => name with
-            {
-                Offset = name.Offset + edits.Where(edit => edit.Literal.Offset < name.Offset).Sum(static edit => edit.Growth),
-            });
-            var next = spec with { Query = LiteralEdit.Apply(spec.Query, edits), Names = [.. names] };
-            steps.Plan.Add(new DefinitionStep.OnDefinition(new(view, view.Spec with { View = next }), "changeView"));
+            Offset = name.Offset + edits.Where(edit => edit.Literal.Offset < name.Offset).Sum(static edit => edit.Growth),
+        });
+        return spec with { Query = LiteralEdit.Apply(spec.Query, edits), Names = [.. names] };
+    }
+
+    // A routine from before cluster version 4 has only the texts of its defaults.
+    private RoutineSpec WithLiterals(RoutineSpec stored, SqlRoutine routine)
+    {
+        var (syntax, names) = (routine.Syntax, steps.Catalog.ForRoutine(routine.Syntax));
+        if (!stored.Defaults.IsEmpty || !syntax.Parameters.Any(one => MayBeIn(one.DefaultText ?? "")))
+        {
+            return stored;
+        }
+
+        var parameters = syntax.Parameters.Zip(DeclaredTypes.OfParameters(syntax, names), (one, type) =>
+            one.DefaultText is { } text && MayBeIn(text) ? one with { DefaultText = Edit(text, type) } : one);
+        return stored with { Text = RoutinePrinter.Print(syntax with { Parameters = [.. parameters] }, schema: null) };
+
+        string Edit(string text, SqlType type)
+        {
+            var types = new LiteralTypes();
+            var statement = new BindingContext(names, [], new() { Literals = types }) { IsForDefinition = true };
+            SchemaExpressions.Bind(SchemaExpressions.Parse(text), ExpressionPlace.OfDefault(type), statement);
+            var edits = LiteralEdit.StringsIn(text).Select(one => EditOf(one, types.At(one.Offset)));
+            return LiteralEdit.Apply(text, edits.OfType<LiteralEdit>());
         }
     }
 
     // A rewrite replaces all steps of its plan, so each table gets its own.
-    private void Rewrite(TableDescriptor table)
+    private void Rewrite(TableDescriptor table, TableSpec next)
     {
-        var own = new TableSteps(new(steps.Catalog, table.Spec, steps.Context), new() { Offset = steps.Plan.Offset });
-        foreach (var (position, column) in own.Table.Spec.Columns.Index().Where(one => HasEnum(one.Item)))
+        var own = new TableSteps(new(steps.Catalog, next, steps.Context), new() { Offset = steps.Plan.Offset });
+
+        // No row has the label in its region column.
+        var region = (next.Locality as TableLocality.RegionalByRow)?.Column;
+        foreach (var (position, column) in table.Spec.Columns.Index().Where(one => _renamed.IsIn(one.Item) && one.Item.Name != region))
         {
-            var before = RowLayout.TypeOf(column);
-            var after = StoredType.Declared(TypeCopies.Replace(before.Sql, to));
-            var function = new ScalarFunction("relabel", [before.Sql], after.Sql, FunctionTraits.None, _ => call => Renamed(call[0]));
-            own.Rewrite.TryNoteConversion(column.Name, new Call(function, [new ColumnRef(position, before.Sql)], after.Sql));
-            own.Table.SetColumn(column with
-            {
-                SqlType = after.Sql.Declaration,
-                Default = column.Default is { } value ? after.Store(Renamed(before.ToSql(value, steps.Context))) : null,
-            });
+            own.Rewrite.TryNoteConversion(column.Name, _renamed.ConversionOf(column, position));
         }
 
-        own.Table.Spec = TableExpressions.Follow(table.Spec, own.Table.Spec, (_, tree) => Renamed(tree));
-        own.Rewrite.IsNeeded = true;
+        (own.Rewrite.IsNeeded, own.Rewrite.RenamesLabel) = (true, true);
         own.FinishRewrite();
-        steps.Plan.Steps.AddRange(own.Plan.Steps);
+        steps.Plan.Steps.AddRange(own.Plan.Steps.Select(step => step with { Sources = [table] }));
         steps.Plan.Notices.AddRange(own.Plan.Notices);
     }
-
-    private Expression Renamed(Expression tree) => tree
-        .RewriteUp(node => node is Constant constant && IsOfEnum(node.Type) ? constant with { Value = Renamed(constant.Value) } : node)
-        .WithDefinedTypes(type => IsOfEnum(type) ? TypeCopies.Replace(type, to) : type);
-
-    private SqlValue Renamed(SqlValue value) => value.Reference switch
-    {
-        SqlValue[] elements => SqlValue.Array(Array.ConvertAll(elements, Renamed)),
-        string label when label == rename.Label => SqlValue.Text(rename.Next),
-        _ => value,
-    };
 }

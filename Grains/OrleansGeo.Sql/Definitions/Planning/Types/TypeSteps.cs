@@ -61,15 +61,29 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
 
     public void Create(DefinedType type)
     {
-        var record = TypeRecords.TableOf(QualifiedNames.Join(type.Identity.Schema, type.Identity.Name), Limited(type));
+        var record = TypeRecords.TableOf(QualifiedNames.Join(type.Identity.Schema, type.Identity.Name), AsStored(type));
         plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)));
     }
 
-    public void Redefine(TableDescriptor record, DefinedType next) =>
-        plan.Add(new DefinitionStep.OnDefinition(new(record, TypeRecords.With(record.Spec, Limited(next))), "changeType"));
+    public void Redefine(TableDescriptor record, DefinedType next) => Redefine(record, TypeRecords.With(record.Spec, AsStored(next)));
+
+    public void Redefine(TableDescriptor record, TableSpec next, string action = "changeType") =>
+        plan.Add(new DefinitionStep.OnDefinition(new(record, next), action));
 
     public void Rename(TableDescriptor record, string name) =>
         new AlterTablePlanner(new(new(catalog, record.Spec, context), plan)).Rename(FreeName(name));
+
+    /// <summary>Returns a type in the format that all nodes of the cluster can read.</summary>
+    public DefinedType AsStored(DefinedType type)
+    {
+        if (type.Declaration.Length > DefinitionCharsMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"the definition of a type can have at most {DefinitionCharsMax} characters", plan.Offset);
+        }
+
+        return type.With(type.Identity, isOnlyText: catalog.Version < ClusterVersion.Fourth);
+    }
 
     private string FreeName(string stored)
     {
@@ -84,16 +98,5 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
         }
 
         return stored;
-    }
-
-    private DefinedType Limited(DefinedType type)
-    {
-        if (type.Declaration.Length > DefinitionCharsMax)
-        {
-            throw new SqlException(
-                SqlStates.LimitExceeded, $"the definition of a type can have at most {DefinitionCharsMax} characters", plan.Offset);
-        }
-
-        return type;
     }
 }
