@@ -39,6 +39,9 @@ internal interface IRowSink
     /// <summary>Sets the sequence of a column as setval does, or lets it begin again if the value is null.</summary>
     ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled);
 
+    /// <summary>True if currval must show the value of the present row. The statement then computes no row ahead.</summary>
+    bool IsRowByRow => false;
+
     /// <summary>Returns currval for the sequence of a column, or lastval for no table.</summary>
     ValueTask<long> CurrentValueAsync(SqlTable? table, int column) => throw SqlException.Unsupported("currval or lastval");
 

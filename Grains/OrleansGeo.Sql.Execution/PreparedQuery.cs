@@ -59,6 +59,7 @@ internal sealed class PreparedQuery
         (_syntax, WrittenTables) = (query.Query, Executes ? [.. written] : []);
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
+        ReadsChangedValue = bound.ReadsChangedValue;
         Columns = _explain is null ? bound.Columns : [new(0, _explain.Options.IsJson ? SqlType.Json : SqlType.Text, "QUERY PLAN")];
         (Sources, ChangesSequences) = (_explain is null ? bound.Sources : [null], Executes && bound.ChangesSequences);
         (Routines, ViewWrites) = Executes ? (bound.Routines, bound.ViewWrites) : ([], []);
@@ -142,6 +143,9 @@ internal sealed class PreparedQuery
 
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; }
+
+    /// <inheritdoc cref="BoundQuery.ReadsChangedValue"/>
+    public bool ReadsChangedValue { get; }
 
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; }

@@ -20,7 +20,8 @@ internal sealed class SqlRequests(SqlServices sql)
         }
 
         var result = await ParseAndRunAsync(scope, request);
-        return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
+        return result.Error is not { } error ? result
+            : result with { Error = SqlErrors.WithState(request.Sql.Connection is null ? error : CurrentValues.AddTo(error, scope.Whole)) };
     }
 
     private static ImmutableArray<byte> HashOf(SqlText text)

@@ -14,12 +14,11 @@ internal sealed record SqlSequenceValue(long Table, int Column, long Value, bool
 [Encoded]
 internal sealed record SqlSequenceValues(ImmutableArray<SqlSequenceValue> Items, bool IsIncomplete)
 {
-    // The session travels with every batch.
-    private const int ItemsMax = 100;
+    private const int ItemsMax = 10_000;
 
     public static SqlSequenceValues None { get; } = new([], IsIncomplete: false);
 
-    /// <summary>The state after a statement has failed, which does not report the values that it took.</summary>
+    /// <summary>The state after a statement has failed without a report of the values that it took.</summary>
     public static SqlSequenceValues Unknown { get; } = new([], IsIncomplete: true);
 
     public SqlSequenceValue? Find(long table, int column) => Items.FirstOrDefault(one => one.Table == table && one.Column == column);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Localities;
 
@@ -42,6 +43,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
 
     /// <summary>The temporary objects of the connection that has sent the request; null if it has never had any.</summary>
     public ITemporaryTables? Temporary { get; set; }
+
+    /// <summary>The values that its present statements have got from sequences, also those that have failed; or null.</summary>
+    public SqlSequenceValues? Sequences { get; set; }
 
     public List<WriteTurn>? Turns { get; set; }
 

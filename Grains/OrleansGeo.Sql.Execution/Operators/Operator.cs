@@ -36,7 +36,7 @@ internal abstract class Operator
     /// <param name="exactRowsMax">For work that has effects: the largest batch. No batch then reaches beyond the goal.</param>
     protected static async IAsyncEnumerable<Batch> GatherAsync(Operator input, Frame frame, int goal, int? exactRowsMax = null)
     {
-        exactRowsMax = input.IsStepwise ? 1 : exactRowsMax;
+        exactRowsMax = input.IsStepwise || frame.Run.Sink.IsRowByRow ? 1 : exactRowsMax;
         await using var batches = input.RunAsync(frame, goal).GetAsyncEnumerator();
         var (gathered, size, bytes) = (new Batch(), Math.Clamp(goal, 1, exactRowsMax ?? OuterRowsMax), 0L);
         SqlException? failure = null;

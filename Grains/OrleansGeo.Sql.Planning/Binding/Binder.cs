@@ -42,7 +42,6 @@ internal static class Binder
             return Bind(statement, catalog, parameterTypes, context, missing);
         }
 
-        SequenceBinder.CheckOrder(binding, statement.Offset);
         binding.Budget.Measure(query.Plan, statement.Offset);
         return new(query.Plan, query.Columns, binding.Columns.Count)
         {
@@ -50,6 +49,7 @@ internal static class Binder
             Sources = [.. query.Columns.Select(column => binding.Columns.SourceOf(column.Reference))],
             ChangesSequences = binding.ChangesSequences,
             SetsSequences = binding.SetsSequences,
+            ReadsChangedValue = SequenceBinder.ReadsChangedValue(binding, statement.Offset),
             LocksRows = binding.LocksRows,
             Routines = [.. binding.Routines],
             ViewWrites = binding.ViewWrites,

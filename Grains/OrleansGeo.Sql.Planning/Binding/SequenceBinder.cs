@@ -38,19 +38,19 @@ internal static class SequenceBinder
         return Noted(new(table, column, arguments), statement);
     }
 
-    /// <summary>Refuses a statement that reads a value which it changes. Its calls are not made row by row, as in PostgreSQL.</summary>
-    public static void CheckOrder(BindingContext statement, int offset)
+    /// <summary>Tells if a statement changes a value that it reads with currval or lastval.</summary>
+    /// <exception cref="SqlException">It changes a sequence that it reads as a table.</exception>
+    public static bool ReadsChangedValue(BindingContext statement, int offset)
     {
         if (statement.SequenceCalls is not { } calls)
-            return;
+            return false;
         var changed = calls.Where(call => call.Field is null).Select(call => (call.Table.Name, call.Column)).ToHashSet();
-        if (calls.Any(call => call.Field == SequenceField.Lastval ? changed.Count > 0
-            : call.Field is not null && changed.Contains((call.Table.Name, call.Column))))
-            throw ReadsAndChanges(offset);
+        var reads = calls.Where(call => call.Field == SequenceField.Lastval ? changed.Count > 0
+            : call.Field is not null && changed.Contains((call.Table.Name, call.Column)));
+        if (reads.Any(call => call.Field == SequenceField.LastValue))
+            throw SqlException.Unsupported("a statement that changes a sequence and reads it as a table", offset);
+        return reads.Any();
     }
-
-    public static SqlException ReadsAndChanges(int? offset) =>
-        SqlException.Unsupported("a statement that both reads and changes the value of a sequence", offset);
 
     /// <summary>Binds the default of a column. A table may have been restored without its sequence.</summary>
     public static SequenceCall NextOf(ColumnDefault.NextValue next, Scope scope, int offset) =>

@@ -70,6 +70,9 @@ internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Colu
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; init; }
 
+    /// <summary>Whether the statement changes a value that it reads with currval or lastval.</summary>
+    public bool ReadsChangedValue { get; init; }
+
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; init; }
 

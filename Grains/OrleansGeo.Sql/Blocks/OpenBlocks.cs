@@ -152,8 +152,12 @@ internal sealed class OpenBlocks(SqlServices sql)
         }
     }
 
-    private ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request) =>
-        StepRun.RunInTurnAsync(sql, scope, new(request, Parts: null, MayLeave: false));
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<SqlStepAnswer> StepAsync(RequestState scope, StepSqlBlock request)
+    {
+        var answer = await StepRun.RunInTurnAsync(sql, scope, new(request, Parts: null, MayLeave: false));
+        return answer.Error is { } error ? answer with { Error = CurrentValues.AddTo(error, scope.Whole) } : answer;
+    }
 
     // The block is a session of its own if it has no connection, as in an import.
     private WorkOrigin OriginOf(RequestState scope) =>

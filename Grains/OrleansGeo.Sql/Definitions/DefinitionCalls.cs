@@ -22,6 +22,9 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
 
     public TreeEvaluation Evaluation => new(run.Prepared.Context, AnswerAsync);
 
+    // Only then may a call read currval. So the numbers need no record otherwise.
+    private bool ShowsValues => run.Request.Whole.Sql.Connection?.CurrentValues is not null;
+
     /// <summary>Returns the functions that the checks and generated columns of a table call.</summary>
     public static IEnumerable<SqlRoutine> FunctionsOf(TableDescriptor table, StoreCatalog catalog) =>
         !RowLayout.Of(table).HasCallingRules ? []
@@ -64,19 +67,26 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
             _numbers[call.Link] = new(await site.Thread.OnGatewayAsync(() => TakeAsync(StoreCatalog.InfoOf(table), column)));
         }
 
+        Note(call.Link, _numbers[call.Link].Peek(), isNext: true);
         return SqlValue.Int64(_numbers[call.Link].Dequeue());
     }
 
     private SqlValue ReadCurrent(SequenceValue call)
     {
-        if (_numbers.Count > 0 || site.Stack.Session.Taken is not null)
-        {
-            throw SequenceBinder.ReadsAndChanges(offset: null);
-        }
-
         (SqlTable? Table, int Column) sequence = call.IsLast ? (null, 0) : DefinitionLinker.SequenceOf(call.Link, _catalog);
         var record = sequence.Table is null ? null : StoreCatalog.InfoOf(sequence.Table);
-        return SqlValue.Int64(CurrentValues.Find(run.Request, _catalog.View, record, sequence.Column));
+        var taken = ShowsValues ? site.Stack.Session.Taken : null;
+        return SqlValue.Int64(CurrentValues.Find(run.Request, _catalog.View, (record, sequence.Column), taken));
+    }
+
+    private void Note(ObjectLink link, long value, bool isNext)
+    {
+        if (ShowsValues)
+        {
+            var (table, column) = DefinitionLinker.SequenceOf(link, _catalog);
+            var record = StoreCatalog.InfoOf(table);
+            site.Stack.Session.NoteTaken(new SqlSequenceValue(record.Identity, record.ColumnIds[column], value, isNext));
+        }
     }
 
     private async ValueTask<SqlValue> SetAsync(ObjectLink link, SqlValue[] arguments)
@@ -95,6 +105,11 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
             var sequences = new StatementSequences(run, transaction);
             return await sequences.SetAsync(StoreCatalog.InfoOf(table), column, value.AsInt64, isCalled.IsTrue);
         });
+        if (isCalled.IsTrue)
+        {
+            Note(link, value.AsInt64, isNext: false);
+        }
+
         return value;
     }
 

@@ -20,11 +20,16 @@ internal sealed class DraftCalls(
     public async Task<GeoError?> EvaluateAsync(RequestState scope, int rows, Func<TreeEvaluation, ValueTask> work)
     {
         var (after, writes) = (draft.Transaction.Definitions, draft.Transaction.Writes);
+
+        // The calls for earlier rows may have changed the results of currval.
+        var present = connection is { CurrentValues: { } values } && scope.Whole.Sequences is { } taken
+            ? connection with { CurrentValues = values.Then(taken) }
+            : connection;
         GeoError? error;
         Use(before);
         try
         {
-            error = await new WriteTriggers(sql, scope.Fork(), draft.Transaction, connection).EvaluateAsync(rows, work);
+            error = await new WriteTriggers(sql, scope.Fork(), draft.Transaction, present).EvaluateAsync(rows, work);
         }
         finally
         {

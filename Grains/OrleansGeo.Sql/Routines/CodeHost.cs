@@ -135,9 +135,11 @@ internal sealed class CodeHost : ICodeHost
             (cursor == own ? null : cursor)?.Work.Admit(plan, _isVolatile);
         }
 
-        if (plan.Queries[0].Needs.HasFlag(StatementNeeds.CurrentValues) && IsBesideSequences)
+        if (plan.Queries[0].Needs.HasFlag(StatementNeeds.CurrentValues) && IsBesideSequences
+            && Session.Connection?.CurrentValues is null)
         {
-            throw SqlException.Unsupported("currval or lastval in a function whose calling statement changes a sequence");
+            // Without the values of its session, the calling statement has taken values for its later rows too.
+            throw CurrentValues.Restart();
         }
 
         if (plan.LocksRows)

@@ -24,7 +24,7 @@ internal interface ICallSite
     /// <summary>False if it reads stale rows or the past.</summary>
     bool ReadsPresent => true;
 
-    /// <summary>True if it takes values from sequences itself. It takes those of many rows at once.</summary>
+    /// <summary>True if it takes values from sequences itself. It may take those of many rows at once.</summary>
     bool ChangesSequences => false;
 
     /// <inheritdoc cref="EvaluationContext.IsInAction"/>

@@ -214,10 +214,6 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         {
             throw new StoreFailedException(Numbered(told, position) ?? told);
         }
-        catch (Exception failure) when (MayTakeValuesUnseen(query) && run.Request.ErrorOf(failure) is { } error)
-        {
-            throw new StoreFailedException(SqlErrors.With(Numbered(error, position) ?? error, CurrentValues.ChangedFact, "true"));
-        }
         catch (Exception failure) when (Numbered(run.Request.ErrorOf(failure), position) is { } numbered)
         {
             throw new StoreFailedException(numbered);
@@ -228,9 +224,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         }
     }
 
-    // The text of a query does not show its session that a view calls nextval.
-    private bool MayTakeValuesUnseen(PreparedQuery query) => query.ChangesSequences
-        && run.Request is { Part: { FirstWritten: null, Inner: null }, Whole.Sql.Connection: not null };
+    // Code may read the values that the statement changes, or the reverse. The session sends its values only if one of them reads them.
+    private bool IsRowByRow(PreparedQuery query) => query.ReadsChangedValue
+        || (_routines is not null && run.Request.Whole.Sql.Connection?.CurrentValues is not null
+            && (query.ChangesSequences || query.Needs.HasFlag(StatementNeeds.CurrentValues)));
 
     private GeoError? Numbered(GeoError? error, int query) =>
         run.Request.Part.Queries.ElementAtOrDefault(query) is { } statement ? run.Request.Numbered(error, statement) : null;
@@ -284,7 +281,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var meter = new WorkMeter(run.Core, run.Scope);
         var rows = query.ReturnsRows ? RowsOf(query, shape) : null;
         var cursor = run.Request.Part.Target?.Rows ?? run.Request.Part.Inner?.Cursor?.Rows;
-        var sink = new StoreSink(run, _thread, _transaction, this);
+        var sink = new StoreSink(run, _thread, _transaction, this) { IsRowByRow = IsRowByRow(query) };
         var before = _routines is not null || query.Needs.HasFlag(StatementNeeds.ChangesSettings) ? Session.Mark : (SessionMark?)null;
         Stack?.Session.HasSetSequence |= query.SetsSequences;
         _routines?.Sink = sink;
@@ -318,7 +315,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             Session.RequireIndependent(query, _context, mark);
         }
 
-        await EndWritesAsync(query, sink);
+        await EndWritesAsync(query);
         if (query.Command == "EXPLAIN")
         {
             var cost = await _thread.OnGatewayAsync(new StatementCost(run, new(query, _context)).PredictAsync);
@@ -336,14 +333,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     }
 
     // Enforces the foreign keys, and fires the AFTER triggers.
-    private ValueTask EndWritesAsync(PreparedQuery query, StoreSink sink)
+    private ValueTask EndWritesAsync(PreparedQuery query)
     {
-        if (_routines is not null)
-        {
-            _routines.EndCalls();
-            sink.RequireSameCurrentValues();
-        }
-
+        _routines?.EndCalls();
         return _routines?.Triggers is { } triggers ? triggers.FinishAsync(_transaction!)
             : _transaction is not { HasUncheckedWrites: true } ? default
             : new(_thread.OnGatewayAsync<bool>(query.Truncates ? _transaction.EndTruncationAsync : _transaction.EndStatementAsync));

@@ -79,7 +79,7 @@ internal sealed class SessionContext : IDisposable
         }
     }
 
-    public void NoteTaken(SqlSequenceValue value) => Taken = (Taken ?? SqlSequenceValues.None).Then(value);
+    public void NoteTaken(SqlSequenceValue value) => Taken = CurrentValues.Note(_request.Scope.Whole, Taken, value);
 
     public void NoteTaken(SqlSequenceValues? values) => Taken = TakenWith(values);
 

@@ -102,7 +102,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
         var shown = run.Queries is [{ IsOfArguments: true }] ? [] : results;
         _at.Arguments = shown.Length < results.Length ? results[0] : _at.Arguments;
         _results.Add(run.Queries, shown, error is null ? null : Reported(error), commitIn);
-        State.NoteSequences(run.Queries, outcomes);
+        State.NoteSequences(outcomes);
         foreach (var result in results)
         {
             foreach (var (name, value, isLocal) in result.Settings)

@@ -248,9 +248,21 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask DefineAsync(SessionAction.Define define)
     {
-        var result = await CountAsync(
-            define.Statement, part => sql.DefineAsync(PartOf(define.Sql, define.Part) with { Scope = part }, define.Statement));
-        _machine.Defined(result, sql.Core.View.Applied.Value);
+        var connection = define.Sql.Connection!;
+        scope.Whole.Sequences = null;
+        try
+        {
+            var result = await CountAsync(
+                define.Statement, part => sql.DefineAsync(PartOf(define.Sql, define.Part) with { Scope = part }, define.Statement));
+            _machine.Defined(result, sql.Core.View.Applied.Value);
+        }
+        catch (StoreFailedException failure) when (connection.CurrentValues is null
+            && StatementRestart.Of(failure.Error)?.Needs.HasFlag(StatementNeeds.CurrentValues) == true)
+        {
+            // A value for the existing rows reads currval. The statement has had no effect.
+            connection = CurrentValues.With(connection, _machine.State.Session);
+            await DefineAsync(define with { Sql = define.Sql with { Connection = connection } });
+        }
     }
 
     private async ValueTask LockTablesAsync(SessionAction.LockTables locking)

@@ -56,4 +56,7 @@ internal readonly record struct QueryOutcomes(ImmutableArray<SqlResult> Results,
 
     /// <summary>Null unless the other statements and the commit were left out, because one of them must be sent in another form.</summary>
     public StatementRestart? Restart { get; init; }
+
+    /// <summary>The values that the statements have got from sequences before the error, or null.</summary>
+    public SqlSequenceValues? Taken { get; init; }
 }

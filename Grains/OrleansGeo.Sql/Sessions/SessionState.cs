@@ -204,21 +204,17 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     }
 
     /// <summary>Records the values that statements have got from sequences.</summary>
-    public void NoteSequences(SessionQuery[] queries, QueryOutcomes outcomes)
+    public void NoteSequences(QueryOutcomes outcomes)
     {
         foreach (var result in outcomes.Results)
         {
-            if (result.Sequences is { } taken)
-            {
-                Session = Session with { Sequences = (Session.Sequences ?? SqlSequenceValues.None).Then(taken) };
-            }
+            Note(result.Sequences);
         }
 
-        if (outcomes.Error is { } error && (error.Facts?.ContainsKey(CurrentValues.ChangedFact) == true
-            || queries.Skip(outcomes.Results.Length).Any(static query => query.MayTakeValues)))
-        {
-            Session = Session with { Sequences = SqlSequenceValues.Unknown };
-        }
+        Note(outcomes.Taken);
+
+        void Note(SqlSequenceValues? taken) =>
+            Session = taken is null ? Session : Session with { Sequences = (Session.Sequences ?? SqlSequenceValues.None).Then(taken) };
     }
 
     /// <summary>Counts a statement that calls functions of advisory locks, and returns its number.</summary>

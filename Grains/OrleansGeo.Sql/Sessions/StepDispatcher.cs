@@ -46,7 +46,7 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QueryOutcomes> RunAsync(SessionAction.Run run)
     {
-        (_mayStream, _predicted) = (run.MayStream, null);
+        (_mayStream, _predicted, scope.Whole.Sequences) = (run.MayStream, null, null);
         var running = run.Queries switch
         {
             [{ CopyPiece: { } piece }] => RunLargeAsync(run.Queries, new(IsOptional: false, piece.Piece, piece.HasMore)),
@@ -58,8 +58,17 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
         var restart = _predicted ?? (outcomes.Results.Length < run.Queries.Length
             ? RestartOf(run.Queries[outcomes.Results.Length], outcomes.Error)
             : null);
-        return restart is null ? outcomes : new(outcomes.Results, null) { Restart = restart };
+        return restart is not null ? new(outcomes.Results, null) { Restart = restart }
+            : outcomes.Error is { } error ? outcomes with { Taken = TakenBefore(error, run.Queries.Skip(outcomes.Results.Length)) }
+            : outcomes;
     }
+
+    // The statements may have committed on a node that has not answered. And a node of the previous release reports no values.
+    private SqlSequenceValues? TakenBefore(GeoError error, IEnumerable<SessionQuery> failed) =>
+        (error.Kind == GeoErrorKind.OutcomeUnknown || _core.View.Version < ClusterVersion.Fourth)
+        && failed.Any(static query => query.MayTakeValues)
+            ? SqlSequenceValues.Unknown
+            : CurrentValues.TakenBefore(error, scope.Whole);
 
     // A statement that asks again for what it was given fails with its error.
     private static StatementRestart? RestartOf(SessionQuery query, GeoError? error) => StatementRestart.Of(error) switch

@@ -18,14 +18,13 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
 
     private const int StepRows = 128;
 
-    // The results of currval, and of lastval without a table.
-    private HashSet<(TableDescriptor? Table, int Column, long Value)>? _shown;
-
     // The number of changes of the statement that are applied already.
     private int _applied;
 
     /// <summary>See <see cref="SqlResult.Sequences"/>. With code, its <see cref="CallStack"/> has the values instead.</summary>
     public SqlSequenceValues? Taken { get; private set; }
+
+    public bool IsRowByRow { get; init; }
 
     public int ChunkRows => LargeWriteRules.ChunkRowsOf(run.Request);
 
@@ -79,19 +78,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
     public async ValueTask<long> CurrentValueAsync(SqlTable? table, int column)
     {
         var (view, info) = (await OnGatewayAsync(() => Task.FromResult(run.Scope.View)), table is null ? null : StoreCatalog.InfoOf(table));
-        var value = CurrentValues.Find(run.Request, view, info, column);
-        (_shown ??= []).Add((info, column, value));
-        return value;
-    }
-
-    /// <summary>Fails if a function has changed a value that the statement has read. They may run in another order in PostgreSQL.</summary>
-    public void RequireSameCurrentValues()
-    {
-        if (_shown is not null && statements.Stack?.Session.Taken is { } taken
-            && _shown.Any(one => CurrentValues.In(taken, one.Table, one.Column) is { } now && now.Value != one.Value))
-        {
-            throw SqlException.Unsupported("currval or lastval in a statement whose functions change its value");
-        }
+        return CurrentValues.Find(run.Request, view, (info, column), statements.Stack?.Session.Taken ?? Taken);
     }
 
     public async ValueTask<(long Last, bool IsCalled)> ReadSequenceAsync(SqlTable table, int column) =>
@@ -174,7 +161,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
             }
             else
             {
-                Taken = (Taken ?? SqlSequenceValues.None).Then(taken);
+                Taken = CurrentValues.Note(run.Scope.Whole, Taken, taken);
             }
         }
     }

@@ -223,20 +223,21 @@ public sealed class SequenceObjectTests
         Assert.Equal("1:2,x:3", Host.Query(1, "SELECT string_agg(label || ':' || m, ',' ORDER BY id) FROM t").Text());
     }
 
-    [Long]
-    [Fact]
-    public void Currval_is_refused_where_it_could_be_outdated()
+    [Theory]
+    [InlineData(1, "")]
+    [InlineData(7, "")]
+    [InlineData(7, "BEGIN; ")]
+    public void Currval_has_the_value_that_a_failed_write_has_taken(int node, string begin)
     {
         Ok(Host.Define(Create));
-        var (send, other) = (Host.Connect(7, SqlHost.Database), Host.Connect(7, SqlHost.Database));
-        send(Insert);
+        var (send, other) = (Host.Connect(node, SqlHost.Database), Host.Connect(node, SqlHost.Database));
+        send($"{Insert}; INSERT INTO t VALUES (2)");
 
+        Assert.Contains("23505", send($"{begin}{Insert}"), StringComparison.Ordinal);
+        send("ROLLBACK");
+
+        Assert.Equal(send("SELECT 2"), send("SELECT currval('s')"));
         Assert.Contains("55000", other("SELECT currval('s')"), StringComparison.Ordinal);
-        Assert.Contains("0A000", send("SELECT nextval('s'), currval('s')"), StringComparison.Ordinal);
-        Assert.Contains("0A000", send("INSERT INTO t (n) VALUES (lastval())"), StringComparison.Ordinal);
-        send($"{Insert}; SELECT setval('s', 1, false)");
-        Assert.Contains("23505", send(Insert), StringComparison.Ordinal);
-        Assert.Contains("0A000", send("SELECT currval('s')"), StringComparison.Ordinal);
     }
 
     [Long]

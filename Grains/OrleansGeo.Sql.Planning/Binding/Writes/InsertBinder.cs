@@ -86,6 +86,16 @@ internal sealed class InsertBinder
 
     private static bool IsNextValue(Expression value) => ((value as Cast)?.Operand ?? value) is SequenceCall { Arguments.IsEmpty: true };
 
+    private static bool MayReadCurrval(Expression? value) =>
+        value?.Contains(static node => node is SequenceCall { Field: not null } or RoutineCall { HasEffects: true }) == true;
+
+    // PostgreSQL computes DEFAULT at its place in the row, except for an identity that takes no other value.
+    private bool TakesValueInOrder(int column) => _target.Table.Columns[column].Default switch
+    {
+        ColumnDefault.Sequence own => own.IsSerial || (!own.IsAlways && _syntax.Overriding != Overriding.UserValue),
+        var other => other is ColumnDefault.NextValue or ColumnDefault.Evaluated,
+    };
+
     private BoundFrom Bind()
     {
         var source = _syntax.Source switch
@@ -155,9 +165,19 @@ internal sealed class InsertBinder
                 lists[i].Add(values[i].Value is { } value ? Accept(value, _listed[i], values[i].Offset) : null);
         }
 
-        var used = _listed.Zip(lists).Where(pair => pair.Second.Exists(value => value is not null))
+        var mayReadCurrval = lists.Exists(static list => list.Exists(MayReadCurrval));
+        var used = _listed.Zip(lists)
+            .Where(pair => pair.Second.Exists(value => value is not null) || (mayReadCurrval && TakesValueInOrder(pair.First)))
             .Select(pair => (Column: pair.First, Values: FillDefaults(pair.First, pair.Second))).ToList();
-        var sharesCalls = used.TrueForAll(list => list.Values.Where(SequenceCall.IsIn).Distinct().Take(2).ToList() switch
+
+        // As in PostgreSQL, the values of a single row are computed with its defaults, in the order of the columns.
+        if (mayReadCurrval && syntax.Rows.Length == 1)
+        {
+            used.ForEach(list => _given[list.Column] = list.Values[0]);
+            return ValuesNode.OneRow;
+        }
+
+        var sharesCalls = !mayReadCurrval && used.TrueForAll(list => list.Values.Where(SequenceCall.IsIn).Distinct().Take(2).ToList() switch
         {
             [] => true,
             [var only] => IsNextValue(only),

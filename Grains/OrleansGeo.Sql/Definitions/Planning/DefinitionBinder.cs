@@ -16,7 +16,6 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
     private const int FreeNodes = 1_024;
 
     private readonly StoreCatalog _names = catalog.ForQueries();
-    private readonly List<LinkedCall> _sequenceCalls = [];
 
     /// <summary>The functions that the expressions so far have named. An index has their bodies instead of their calls.</summary>
     public List<ObjectLink> Functions { get; } = [];
@@ -52,13 +51,7 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
     /// <summary>Refuses a value for existing rows that DDL cannot compute.</summary>
     public void CheckForExistingRows(Expression? value, int offset)
     {
-        // It computes one column after the other, and with the search path of a new session.
-        _sequenceCalls.AddRange(value?.Nodes().OfType<LinkedCall>().Where(static call => call.Link.Kind == LinkKind.Sequence) ?? []);
-        if (_sequenceCalls.Exists(ReadsValue) && !_sequenceCalls.TrueForAll(ReadsValue))
-        {
-            throw SequenceBinder.ReadsAndChanges(offset);
-        }
-
+        // It computes them with the search path of a new session.
         if (catalog.Path.Key != SearchPath.Public.Key && value?.Contains(SessionFunctions.ReadsPath) == true)
         {
             throw SqlException.Unsupported("a value for existing rows that depends on the search path", offset);
@@ -95,8 +88,6 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
         CheckForExistingRows(place.Kind == PlaceKind.Conversion ? linked : null, syntax.Offset);
         return linked;
     }
-
-    private static bool ReadsValue(LinkedCall call) => call is SequenceValue { Arguments: [] };
 
     private static ObjectLink LinkTo(SequenceCall next)
     {

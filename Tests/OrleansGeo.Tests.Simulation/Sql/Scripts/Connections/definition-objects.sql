@@ -167,7 +167,6 @@ SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'lines'::regc
 > currval('runs'::regclass)
 ALTER TABLE lines ADD g bigint GENERATED ALWAYS AS (currval('runs')) STORED;
 > ERROR 42P17
--- refused: 0A000
 START TRANSACTION; ALTER TABLE lines ADD a int DEFAULT nextval('marks'), ADD b int DEFAULT currval('marks'); ROLLBACK;
 > START TRANSACTION
 > ALTER TABLE

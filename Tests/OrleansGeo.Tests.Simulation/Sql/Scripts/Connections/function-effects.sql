@@ -14,11 +14,9 @@ DO $$BEGIN PERFORM 1 / (nextval('s') * 0); EXCEPTION WHEN division_by_zero THEN 
 > DO
 > lastval: bigint
 > 3
--- refused: 0A000
 SELECT taken(), currval('s');
 > taken: bigint | currval: bigint
 > 4 | 4
--- refused: 0A000
 SELECT nextval('s'), shown() FROM generate_series(1, 2);
 > nextval: bigint | shown: bigint
 > 5 | 5

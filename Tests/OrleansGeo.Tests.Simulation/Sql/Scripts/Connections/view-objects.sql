@@ -104,7 +104,6 @@ SELECT attname, atttypid::regtype FROM pg_attribute WHERE attrelid = 'names'::re
 > t | text
 SELECT 1 / (nextval - nextval) FROM numbers;
 > ERROR 22012
--- refused: 0A000
 SELECT * FROM current;
 > currval: bigint
 > 53
