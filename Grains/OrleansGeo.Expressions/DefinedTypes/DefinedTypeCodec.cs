@@ -39,6 +39,7 @@ internal static class DefinedTypeCodec
                 writer.WriteByte((byte)Form.Domain);
                 Write(writer, domain.Base);
                 domain.Identity.Write(writer);
+                writer.WriteInt64(domain.Identity.Record);
                 writer.WriteBool(domain.Rules.IsRequired);
                 writer.WriteOptional(domain.Rules.Default, (w, rule) => WriteRule(w, rule, domain.Base));
                 writer.WriteList(domain.Rules.Checks, (w, rule) => WriteRule(w, rule, domain.Base));
@@ -46,6 +47,7 @@ internal static class DefinedTypeCodec
             case { Enum: { } labels }:
                 writer.WriteByte((byte)Form.Enum);
                 labels.Write(writer);
+                writer.WriteInt64(labels.Identity.Record);
                 writer.WriteList(labels.Origins, static (w, one) =>
                 {
                     w.WriteString(one.Label);
@@ -76,18 +78,22 @@ internal static class DefinedTypeCodec
         return reader.ReadEnum<Form>("form of a type") switch
         {
             Form.Domain => ReadDomain(Read(ref reader, levelsLeft - 1), ref reader).Type,
-            Form.Enum when EnumType.Read(ref reader) is var plain => new EnumType(plain.Identity, plain.Labels)
-            {
-                Origins = reader.ReadList(static (ref r) => (r.ReadString(), r.ReadString())),
-            }.Type,
+            Form.Enum => ReadEnum(EnumType.Read(ref reader), ref reader).Type,
             Form.Array => Read(ref reader, levelsLeft - 1).ToArray(),
             _ => TablesOf(SqlType.Text).ReadType(ref reader),
         };
     }
 
+    private static EnumType ReadEnum(EnumType plain, ref CodecReader reader) =>
+        new(plain.Identity with { Record = reader.ReadInt64() }, plain.Labels)
+        {
+            Origins = reader.ReadList(static (ref r) => (r.ReadString(), r.ReadString())),
+        };
+
     private static DomainType ReadDomain(SqlType baseType, ref CodecReader reader)
     {
-        return new(TypeIdentity.Read(ref reader), baseType, new(reader.ReadBool(), reader.ReadOptional(Rule), reader.ReadList(Rule)));
+        var identity = TypeIdentity.Read(ref reader) with { Record = reader.ReadInt64() };
+        return new(identity, baseType, new(reader.ReadBool(), reader.ReadOptional(Rule), reader.ReadList(Rule)));
 
         DomainRule Rule(ref CodecReader r)
         {

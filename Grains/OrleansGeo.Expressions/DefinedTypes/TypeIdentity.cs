@@ -9,8 +9,8 @@ internal sealed record TypeIdentity(string Schema, string Name, int Oid)
     // The oids of records are below this number, and those that come from a hash begin at twice this number.
     private const int ArrayOffset = 1 << 29;
 
-    /// <summary>The id of the record of the type.</summary>
-    public long Record => (long)Oid - FirstOid;
+    /// <summary>The id of the record of the type. It follows from the oid, unless the type is temporary.</summary>
+    public long Record { get; init; } = (long)Oid - FirstOid;
 
     public int ArrayOid => Oid + ArrayOffset;
 
@@ -18,7 +18,9 @@ internal sealed record TypeIdentity(string Schema, string Name, int Oid)
     public string QualifiedName => $"{Identifiers.Quote(Schema)}.{Identifiers.Quote(Name)}";
 
     /// <summary>The name that means it with the default path.</summary>
-    public string Display => Schema == QualifiedNames.Public && !TypeNames.IsBuiltIn(Name) ? Identifiers.Quote(Name) : QualifiedName;
+    public string Display =>
+        (Schema == QualifiedNames.Public || TemporaryNames.IsSchema(Schema)) && !TypeNames.IsBuiltIn(Name) ? Identifiers.Quote(Name)
+        : QualifiedName;
 
     /// <summary>Its part of a <see cref="SqlType.Declaration"/>.</summary>
     public string Declaration => FormattableString.Invariant($"{QualifiedName} OID {Oid}");

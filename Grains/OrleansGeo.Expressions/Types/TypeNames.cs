@@ -20,7 +20,8 @@ internal static class TypeNames
     ];
 
     /// <summary>Tells whether only PostgreSQL has a type with this name. Its system tables are types too, and so are arrays.</summary>
-    public static bool IsUnsupported(string name) => s_unsupported.Contains(name) || name.StartsWith("pg_", StringComparison.Ordinal)
+    public static bool IsUnsupported(string name) => s_unsupported.Contains(name)
+        || (name.StartsWith("pg_", StringComparison.Ordinal) && !name.StartsWith(TemporaryNames.Alias, StringComparison.Ordinal))
         || (name is ['_', not '_', ..] && IsUnsupported(name[1..]));
 
     /// <summary>True if pg_catalog has a type with a name, here or in PostgreSQL.</summary>

@@ -1,8 +1,10 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// Tells temporary tables, sequences, views and functions from permanent ones. Their ids are above all that the catalog assigns, so a key
-/// shows that no range has it. Pure. See docs/adr/0094.
+/// Tells temporary tables, sequences, views, functions and types from permanent ones. Their ids are above all that the catalog assigns,
+/// so a key shows that no range has it. Pure. See docs/adr/0094.
 /// </summary>
 internal static class TemporaryTables
 {
@@ -11,10 +13,16 @@ internal static class TemporaryTables
 
     public const long FirstId = 1L << 60;
 
+    /// <summary>Their oids lie between those of permanent records and those of the arrays of types.</summary>
+    public const int FirstOid = 1 << 28;
+
     /// <summary>The keys of all temporary tables.</summary>
     public static KeySpan Keys { get; } = new(TableKeys.Prefix(FirstId), TableKeys.All.End);
 
     public static bool HasId(long id) => id >= FirstId;
+
+    /// <summary>Returns the oid of a record. That of a temporary one is unique only in its session.</summary>
+    public static int OidOf(long id) => checked((int)(HasId(id) ? FirstOid + (id % FirstOid) : TypeIdentity.FirstOid + id));
 
     public static bool HasKey(Key key) => Keys.Contains(key);
 

@@ -159,8 +159,10 @@ internal sealed class NameUpdates(CatalogEdits edits, ObjectGraph before, string
                 : WithFunctions(routine, one => WithName(one, former, next));
         }
 
-        return (before.FindRecord(use.Record)?.Spec.Name, Objects.FindRecord(use.Record)?.Spec.Name) is ({ } old, { } name) && old != name
+        return (NameIn(before), NameIn(Objects)) is ({ } old, { } name) && old != name
             ? WithType(routine, type => WithName(type, old, name))
             : routine;
+
+        string? NameIn(ObjectGraph objects) => objects.FindRecord(use.Record) is { } record ? RowlessObjects.NameInSql(record.Spec) : null;
     }
 }

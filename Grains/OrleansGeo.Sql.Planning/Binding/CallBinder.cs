@@ -123,7 +123,7 @@ internal static class CallBinder
     {
         try
         {
-            return scope.Resolver.Function(call.Name, arguments);
+            return TypeResolution.TryBindAsCast(call, arguments, scope) ?? scope.Resolver.Function(call.Name, arguments);
         }
         catch (SqlException missing) when (missing.State == SqlStates.UndefinedFunction && scope.Statement.Catalog is null)
         {

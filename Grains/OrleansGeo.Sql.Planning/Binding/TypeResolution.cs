@@ -43,6 +43,21 @@ internal static class TypeResolution
         return type;
     }
 
+    /// <summary>Binds a call such as <c>mood('ok')</c>. Returns null unless it means a cast to an enum or domain.</summary>
+    public static Expression? TryBindAsCast(CallSyntax call, ImmutableArray<Expression> arguments, Scope scope)
+    {
+        var (schema, name) = call.RoutineName;
+        if (call.IsBuiltIn || arguments is not [var operand] || scope.Statement.Catalog is not { } catalog
+            || In(catalog)(schema, name) is not { } type)
+            return null;
+
+        // As in PostgreSQL, the value must keep its form or be converted through its text.
+        if (operand.Type.Kind != TypeKind.Unknown && !operand.Type.HasKindOf(type) && !operand.Type.IsString && !type.IsString)
+            return null;
+        var syntax = new TypeSyntax(schema is null ? QualifiedNames.PartOf(name) : TypeSyntax.NameOf(schema, name), [], false, call.Offset);
+        return scope.Resolver.Convert(operand, ExpressionBinder.BindType(syntax, scope), CastContext.Explicit);
+    }
+
     public static TypeLookup In(ICollationCatalog catalog) => On(catalog.Path, catalog.FindType);
 
     /// <summary>Searches a path, given a search in one schema. The name of an array is that of its elements after an underscore.</summary>

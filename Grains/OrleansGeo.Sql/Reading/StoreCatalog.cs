@@ -113,11 +113,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public Collation? FindCollation(string schema, string name) =>
         DatabaseCollations.Find(NamedCollations ??= DatabaseCollations.In(view, database), schema, name);
 
-    public SqlType? FindType(string schema, string name)
-    {
-        var stored = QualifiedNames.Join(schema, name);
-        return TypeRecords.Of(Named[stored] = view.FindTable(new(database, stored))?.Info)?.Type;
-    }
+    public SqlType? FindType(string schema, string name) => TypeRecords.Of(
+        TypeRecords.Find(QualifiedNames.Join(schema, name), stored => Named[stored] = view.FindTable(new(database, stored))?.Info))?.Type;
 
     public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
 

@@ -16,8 +16,9 @@ internal static class SignatureUses
         var types =
             from routine in StoredRoutines.In(record)
             from name in StoredRoutines.TypesOf(routine)
-            where catalog.HasTable(name)
-            select new ObjectUse(catalog.InfoOf(name).Identity, ObjectUse.Whole, UserKind.Routine, routine.Id);
+            let used = catalog.RecordOfType(name) ?? (catalog.HasTable(name) ? catalog.InfoOf(name) : null)
+            where used is not null
+            select new ObjectUse(used.Identity, ObjectUse.Whole, UserKind.Routine, routine.Id);
         var functions =
             from routine in StoredRoutines.In(record)
             from reference in routine.Syntax.Aggregate?.OwnFunctions ?? []

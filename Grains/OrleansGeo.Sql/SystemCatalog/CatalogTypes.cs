@@ -13,7 +13,7 @@ internal sealed class CatalogTypes
     private readonly DatabaseObjects _objects;
     private readonly List<TableDescriptor> _records;
     private readonly Dictionary<long, BuiltInType> _byOid;
-    private readonly Dictionary<(string Schema, string Name), DefinedType> _byName;
+    private readonly ILookup<(string Schema, string Name), DefinedType> _byName;
 
     public CatalogTypes(DatabaseObjects objects, IEnumerable<TableDescriptor> records)
     {
@@ -21,7 +21,9 @@ internal sealed class CatalogTypes
         All = [.. _records.Select(static record => TypeRecords.Of(record)!)];
         Rows = [.. All.SelectMany(BuiltInObjects.Describe)];
         _byOid = Rows.ToDictionary(static row => row.Oid);
-        _byName = All.ToDictionary(static type => (type.Identity.Schema, type.Identity.Name));
+
+        // An undo or a restore can bring a second type with one name, if one of them was stored beside a sequence.
+        _byName = All.ToLookup(static type => (type.Identity.Schema, type.Identity.Name));
     }
 
     public IReadOnlyList<DefinedType> All { get; }
@@ -60,7 +62,7 @@ internal sealed class CatalogTypes
 
     /// <inheritdoc cref="ISystemCatalog.FindType"/>
     public SqlType? Find(string? schema, string name, SearchPath path) =>
-        TypeResolution.On(path, (one, local) => _byName.GetValueOrDefault((one, local))?.Type)(schema, name);
+        TypeResolution.On(path, (one, local) => _byName[(one, local)].FirstOrDefault()?.Type)(schema, name);
 
     /// <inheritdoc cref="ISystemCatalog.IsTypeVisible"/>
     public bool? IsVisible(long oid, SearchPath path) => _byOid.GetValueOrDefault(oid)?.Definition is not { Identity.Name: var name } type

@@ -11,13 +11,12 @@ internal sealed class ObjectOids
 
     // PostgreSQL keeps the lower oids for its own objects.
     private const long First = 16_384;
-    private const long FirstTemporary = 1 << 29;
     private const long FirstHashed = 1 << 30;
 
     private readonly HashSet<long> _taken = [];
 
     /// <summary>Returns the oid of a table or database.</summary>
-    public static long Of(long id) => TemporaryTables.HasId(id) ? FirstTemporary + (id % FirstTemporary) : First + id;
+    public static long Of(long id) => TemporaryTables.OidOf(id);
 
     /// <summary>
     /// Returns the oid of a part of a table. Not all parts have an id, so it is a hash (FNV-1a). After a collision it takes the next free

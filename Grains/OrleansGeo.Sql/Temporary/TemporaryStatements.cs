@@ -62,6 +62,8 @@ internal static class TemporaryStatements
         CreateViewStatement create => create.Name,
         CreateSequenceStatement create => create.Name,
         CreateRoutineStatement create => create.Name,
+        CreateEnumStatement create => create.Name,
+        CreateDomainStatement create => create.Name,
         _ => null,
     };
 

@@ -91,6 +91,7 @@ internal sealed class ViewQuery
             { Written: { } written } => FindRelation(written),
             { Routine: { } routine } =>
                 (_catalog.InfoOf(StoredRoutines.NameOf(routine.Schema, routine.Syntax.Name)), _namesRoutines ? routine.Id : 0, null),
+            { IsType: true } => (_catalog.RecordOfType(named.StoredName!)!, ObjectUse.Whole, null),
             _ => (_catalog.InfoOf(named.StoredName!), ObjectUse.Whole, null),
         };
         var aliases = (named.Relation?.Columns ?? []).Where(static column => !column.IsHidden)

@@ -87,7 +87,7 @@ internal sealed class ViewTexts(ViewSpec view, Func<long, TableDescriptor?> find
         { Part: ObjectUse.PrimaryKey } => QualifiedNames.Beside(record.Spec.Name, record.Spec.KeyName()),
         { IsOfSerial: true, Part: var id } =>
             SerialLinks.To(record, (record.Spec.Columns.ElementAtOrDefault(record.ColumnIds.IndexOf(id)) ?? throw Gone()).Name).Name,
-        _ => record.Spec.Name,
+        _ => RowlessObjects.NameInSql(record.Spec),
     };
 
     // A query of a WITH clause could hide a name without a schema.

@@ -8,7 +8,7 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
 {
     /// <summary>Returns a definition whose copies refer to the records that have got other identities.</summary>
     public static TableSpec Map(TableSpec spec, Func<long, long> next) =>
-        Change(spec, old => old.With(old.Identity with { Oid = TypeRecords.OidOf(next(old.Identity.Record)) }));
+        Change(spec, old => old.With(TypeRecords.IdentityOf(old.Identity.Schema, old.Identity.Name, next(old.Identity.Record))));
 
     /// <summary>Returns a definition in which each copy is changed, also one below a domain.</summary>
     public static TableSpec Change(TableSpec spec, Func<DefinedType, DefinedType> change)
@@ -92,5 +92,6 @@ internal sealed class TypeCopies(Func<long, TableDescriptor?> find)
         DefinitionOf(find(copy.Definition!.Identity.Record)) is { } next ? Replace(copy, next) : copy;
 
     private DefinedType? DefinitionOf(TableDescriptor? record) => TypeRecords.Of(record) is not { } stored ? null : Rebased(stored, Current)
-        .With(new(QualifiedNames.SchemaOf(record!.Spec.Name), QualifiedNames.LocalOf(record.Spec.Name), TypeRecords.OidOf(record.Id)));
+        .With(TypeRecords.IdentityOf(
+            QualifiedNames.SchemaOf(record!.Spec.Name), QualifiedNames.LocalOf(RowlessObjects.NameInSql(record.Spec)), record.Id));
 }

@@ -63,7 +63,7 @@ internal static class TypeRecords
 
     /// <summary>Returns the enum, array of an enum, or domain with an oid; null if a database has none.</summary>
     public static SqlType? Find(SystemView view, string database, int oid) =>
-        Of(ObjectGraph.Of(view, database).FindRecord(TypeIdentity.ScalarOf(oid) - TypeIdentity.FirstOid)) switch
+        Of(FindByOid(view, database, TypeIdentity.ScalarOf(oid))) switch
         {
             null => null,
             var found when found.Identity.Oid == oid => found.Type,
@@ -74,7 +74,22 @@ internal static class TypeRecords
     public static bool AnyIn(SystemView view, string database) =>
         view.Tables.Values.Any(one => one.Info.Spec.Kind == RecordKind.Type && one.Info.Database == database);
 
-    public static int OidOf(long id) => checked((int)(TypeIdentity.FirstOid + id));
+    /// <summary>Returns the identity of a type whose record has an id.</summary>
+    public static TypeIdentity IdentityOf(string schema, string name, long id) =>
+        new(schema, name, TemporaryTables.OidOf(id)) { Record = id };
+
+    /// <summary>Returns the record of the type with a name, or null.</summary>
+    /// <param name="name">The name of the type, in the form of a stored name.</param>
+    /// <param name="find">Returns the record with a stored name, or null.</param>
+    public static TableDescriptor? Find(string name, Func<string, TableDescriptor?> find) =>
+        find(name) is { Spec.Kind: RecordKind.Type } plain ? plain
+        : find(RowlessObjects.BesideSequence(name)) is { Spec.Kind: RecordKind.Type } beside ? beside
+        : null;
+
+    private static TableDescriptor? FindByOid(SystemView view, string database, int oid) => oid < TemporaryTables.FirstOid
+        ? ObjectGraph.Of(view, database).FindRecord(oid - TypeIdentity.FirstOid)
+        : view.Tables.Values.Select(static one => one.Info)
+            .FirstOrDefault(one => one.Database == database && TemporaryTables.OidOf(one.Id) == oid);
 
     private static ColumnSpec ValueOf(SqlType type) => new ColumnSpec(TypeDeclarations.Value, type.Behavior.Storage).WithType(type);
 }

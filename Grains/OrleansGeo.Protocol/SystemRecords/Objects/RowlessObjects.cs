@@ -9,6 +9,7 @@ namespace OrleansGeo.Protocol;
 internal static class RowlessObjects
 {
     private const string KeyName = "key";
+    private const string TypeSuffix = " (type)";
 
     /// <summary>Returns the table of a new object. Its check refuses every row.</summary>
     public static TableSpec TableOf(string name, RecordKind kind) =>
@@ -17,6 +18,16 @@ internal static class RowlessObjects
             Kind = kind,
             Checks = [new("has_no_rows", "false")],
         };
+
+    /// <summary>Returns the stored name for a type that has the name of a sequence. Two records cannot have one name.</summary>
+    public static string BesideSequence(string name) => QualifiedNames.Beside(name, QualifiedNames.LocalOf(name) + TypeSuffix);
+
+    /// <summary>Returns the stored name of a record without the effect of <see cref="BesideSequence"/>.</summary>
+    public static string NameInSql(TableSpec record) =>
+        record.Kind == RecordKind.Type && QualifiedNames.LocalOf(record.Name) is var local
+        && local.EndsWith(TypeSuffix, StringComparison.Ordinal)
+            ? QualifiedNames.Beside(record.Name, local[..^TypeSuffix.Length])
+            : record.Name;
 
     /// <summary>Returns the kind and the name of an object, such as "view totals".</summary>
     public static string Describe(TableSpec record) => $"{WordOf(record.Kind)} {DroppedTables.PlainName(record.Name)}";

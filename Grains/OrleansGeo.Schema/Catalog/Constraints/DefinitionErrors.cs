@@ -44,6 +44,11 @@ internal static class DefinitionErrors
             return $"the column {owner.Name} owns several sequences, or has an identity with limits or a comment";
         }
 
+        if (RowlessObjects.NameInSql(table) != table.Name)
+        {
+            return $"the type {RowlessObjects.NameInSql(table)} has the name of a sequence";
+        }
+
         return DescriptorCodec.VersionOf(table) < (byte)ClusterVersion.Fourth ? null
             : $"the definition of the {RowlessObjects.Describe(table)} has a newer format";
     }

@@ -47,7 +47,7 @@ internal sealed class UseRules(ObjectGraph before, IReadOnlyDictionary<long, Tab
     // A signature has the names of its types. Only SQL updates them (NameUpdates).
     private static GeoError? CheckName(TableDescriptor user, ObjectUse use, TableDescriptor needed) =>
         use.User != UserKind.Routine || !user.Spec.Uses.Contains(use)
-        || StoredRoutines.NamesInSignature(user.Spec, use.UserId).Contains(needed.Spec.Name) ? null
+        || StoredRoutines.NamesInSignature(user.Spec, use.UserId).Contains(RowlessObjects.NameInSql(needed.Spec)) ? null
         : DefinitionErrors.Unsupported(
             "object-in-use",
             $"the {ObjectUses.DescribeUser(user, use)} needs the {RowlessObjects.Describe(needed.Spec)} under its former name", "table");

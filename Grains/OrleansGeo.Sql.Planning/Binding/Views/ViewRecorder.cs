@@ -13,6 +13,8 @@ internal sealed record NamedObject(string? StoredName, Relation? Relation = null
 {
     public SqlRoutine? Routine { get; init; }
 
+    public bool IsType { get; init; }
+
     /// <summary>The name of a sequence, or that in a literal of regclass.</summary>
     public TableSyntax? Written { get; init; }
 
@@ -99,8 +101,8 @@ internal sealed class ViewRecorder(string query, bool namesResults)
         // Forms such as trim(… FROM …) are calls too.
         if (routine is not null && _tokens[last].Text != routine.Syntax.Name)
             throw SqlException.Unsupported("a call of a function without its name in a view", offset);
-        _edits[first] = (last, [new NamedObject(storedName) { Routine = routine }]);
-        ChangingNames += routine is not null && namesResults ? 1 : 0;
+        _edits[first] = (last, [new NamedObject(storedName) { Routine = routine, IsType = routine is null }]);
+        ChangingNames += _tokens[last + 1].Is("(") && (routine is null || namesResults) ? 1 : 0;
     }
 
     /// <summary>Notes the functions of an item of FROM, given the shape of each that returns rows.</summary>

@@ -37,11 +37,11 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
 
     public Collation? FindCollation(string schema, string name) => DatabaseCollations.Find(Database.Collations, schema, name);
 
-    public SqlType? FindType(string schema, string name) =>
-        QualifiedNames.Join(schema, name) is var stored && HasTable(stored) ? TypeRecords.Of(InfoOf(stored))?.Type : null;
+    public SqlType? FindType(string schema, string name) => TypeRecords.Of(RecordOfType(QualifiedNames.Join(schema, name)))?.Type;
 
-    /// <summary>True for the stored name of an enum or domain. No relation can take that name, and it finds none.</summary>
-    public bool HasType(string name) => HasTable(name) && InfoOf(name).Spec.Kind == RecordKind.Type;
+    /// <summary>Returns the record of the enum or domain with a name, or null. An index or a sequence can have the same name.</summary>
+    public TableDescriptor? RecordOfType(string name) =>
+        TypeRecords.Find(name, one => view.Tables.ContainsKey((database.Name, one)) ? InfoOf(one) : null);
 
     /// <summary>Returns the error for a schema that cannot have tables of users; otherwise null.</summary>
     public SqlException? CheckSchema(Identifier? schema) => schema switch
@@ -103,18 +103,19 @@ internal sealed class DefinitionCatalog(DatabaseSpec database, SystemView view) 
     /// <param name="created">The stored name of a table that the statement creates, or null.</param>
     public string? Resolve(TableSyntax name, string? created = null) => Path.ForRelation(name.Schema?.Text, name.Name.Text)
         .Select(schema => QualifiedNames.Join(schema, name.Name.Text))
-        .FirstOrDefault(one => one == created || (HasRelation(one) && !HasType(one)));
+        .FirstOrDefault(one => one == created || HasRelation(one));
 
     /// <summary>Returns an existing table as it was before the statement.</summary>
     public TableDescriptor InfoOf(string table) =>
         _read.GetValueOrDefault(table) ?? (_read[table] = HeldTables.WithoutHold(view.Tables[(database.Name, table)].Info));
 
-    public bool HasTable(string name) => view.Tables.ContainsKey((database.Name, name)) && !UnfinishedTables.IsName(name);
+    public bool HasTable(string name) =>
+        view.Tables.GetValueOrDefault((database.Name, name)) is { Info.Spec.Kind: not RecordKind.Type } && !UnfinishedTables.IsName(name);
 
     public bool HasRelation(string name) => HasTable(name) || OwnersOf(name).Any();
 
-    /// <summary>The same, and also true for the sequence of a serial or identity column.</summary>
-    public bool IsTaken(string name) => HasRelation(name) || SerialOf(name) is not null;
+    /// <summary>The same, and also true for a type, and for the sequence of a serial or identity column.</summary>
+    public bool IsTaken(string name) => HasRelation(name) || SerialOf(name) is not null || RecordOfType(name) is not null;
 
     public bool IsView(TableSyntax name) => Resolve(name) is { } found && HasTable(found) && InfoOf(found).Spec.Kind == RecordKind.View;
 

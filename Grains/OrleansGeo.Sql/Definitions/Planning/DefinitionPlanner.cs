@@ -126,7 +126,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     private void CreateTable(CreateTableStatement create)
     {
-        if (catalog.HasType(catalog.NewNameOf(create.Table)))
+        if (catalog.RecordOfType(catalog.NewNameOf(create.Table)) is not null)
         {
             throw TypeSteps.Exists(create.Table.Name);
         }

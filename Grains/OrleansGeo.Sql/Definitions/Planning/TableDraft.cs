@@ -194,6 +194,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
 
     // The statement may have dropped the column that had the name.
     private bool IsSequenceNameTaken(string name) => QualifiedNames.Beside(Spec.Name, name) is var stored
-        && (catalog.HasRelation(stored) || (catalog.SerialOf(stored)?.Table.Name ?? Spec.Name) != Spec.Name
+        && (catalog.HasRelation(stored) || catalog.RecordOfType(stored) is not null
+            || (catalog.SerialOf(stored)?.Table.Name ?? Spec.Name) != Spec.Name
             || Spec.Columns.Any(one => one.Sequence is not null && SerialNames.Of(Spec, one) == name));
 }

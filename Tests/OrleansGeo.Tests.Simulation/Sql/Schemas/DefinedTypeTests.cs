@@ -148,7 +148,7 @@ public sealed class DefinedTypeTests
         Assert.Equal("refused: 0A000", Story.SetType(other, "n", id.SqlType!));
         Assert.Equal("type-changed", Refusal(mood.SqlType!.Replace("sad", "mad", StringComparison.Ordinal)));
         Assert.Equal("needed-object-missing", Refusal("text ENUM public.mood OID 5 ('a')"));
-        Assert.Equal("bad-sql-type", Refusal($"text ENUM public.mood OID {TypeRecords.OidOf(Host.TableOf("people").Id)} ('a')"));
+        Assert.Equal("bad-sql-type", Refusal($"text ENUM public.mood OID {TemporaryTables.OidOf(Host.TableOf("people").Id)} ('a')"));
         Assert.Equal("bad-sql-type", Refusal("text ENUM public.mood OID 5 (a)"));
         Assert.Equal("bad-sql-type", Refusal($"{mood.SqlType} DOMAIN public.d OID 5 DEFAULT 'wrong('"));
         Assert.Null(Refusal(mood.SqlType!));
@@ -377,7 +377,6 @@ public sealed class DefinedTypeTests
 
         Host.Expect("""
             0A000 CREATE TYPE pair AS (a int, b int)
-            0A000 CREATE TYPE people_m_key AS ENUM ('a')
             0A000 SELECT '{1}'::positive[]
             0A000 CREATE DOMAIN d AS text COLLATE "C"
             0A000 CREATE DOMAIN d AS date CHECK (VALUE < current_date)

@@ -43,7 +43,7 @@ internal sealed class TypeStatementPlanner(TypeSteps steps)
 
     private void Alter(TableDescriptor record, AlterTypeStatement alter)
     {
-        var name = record.Spec.Name;
+        var name = RowlessObjects.NameInSql(record.Spec);
         switch (alter.Action, TypeRecords.Of(record))
         {
             case (TypeAction.Rename rename, _):
@@ -57,7 +57,8 @@ internal sealed class TypeStatementPlanner(TypeSteps steps)
                 steps.Rename(record, QualifiedNames.Join(set.Schema.Text, QualifiedNames.LocalOf(name)));
                 break;
             case (TypeAction.SetComment comment, _):
-                steps.Plan.Add(new DefinitionStep.Comment(new(new(record.Database, name), new(CommentTarget.Table, "", comment.Text))));
+                var text = new TableComment(CommentTarget.Table, "", comment.Text);
+                steps.Plan.Add(new DefinitionStep.Comment(new(new(record.Database, record.Spec.Name), text)));
                 break;
             case (TypeAction.AddLabel add, EnumType type):
                 new EnumPlanner(steps).AddLabel(record, type, add);

@@ -23,7 +23,8 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
     public static TableDescriptor? Find(DefinitionCatalog catalog, TableSyntax name, bool needsDomain)
     {
         var record = catalog.Path.For(name.Schema?.Text).Select(schema => QualifiedNames.Join(schema, name.Name.Text))
-            .Where(catalog.HasTable).Select(catalog.InfoOf).FirstOrDefault(static one => !SequenceObjects.Is(one.Spec));
+            .Select(one => catalog.RecordOfType(one) ?? (catalog.HasTable(one) ? catalog.InfoOf(one) : null))
+            .FirstOrDefault(static one => one is not null && !SequenceObjects.Is(one.Spec));
         var isBuiltIn = name.Schema is null or { Text: BuiltInObjects.CatalogSchema } && TypeNames.IsBuiltIn(name.Name.Text);
         if (record is null && !isBuiltIn)
         {
@@ -48,20 +49,13 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
         ?? new(SqlStates.UndefinedObject, $"type \"{name.Name.Text}\" does not exist", name.Offset);
 
     /// <summary>Returns the identity of a new type, which has no oid yet.</summary>
-    public TypeIdentity IdentityOf(TableSyntax name)
-    {
-        var stored = FreeName(catalog.NewNameOf(name));
-        if (TemporaryNames.IsTable(stored))
-        {
-            throw SqlException.Unsupported("a temporary type", name.Offset);
-        }
-
-        return new(QualifiedNames.SchemaOf(stored), name.Name.Text, Oid: 0);
-    }
+    public TypeIdentity IdentityOf(TableSyntax name) =>
+        new(QualifiedNames.SchemaOf(StoredNameOf(catalog.NewNameOf(name))), name.Name.Text, Oid: 0);
 
     public void Create(DefinedType type)
     {
-        var record = TypeRecords.TableOf(QualifiedNames.Join(type.Identity.Schema, type.Identity.Name), AsStored(type));
+        var name = StoredNameOf(QualifiedNames.Join(type.Identity.Schema, type.Identity.Name));
+        var record = TemporarySpecs.NearConnection(TypeRecords.TableOf(name, AsStored(type)), catalog, context);
         plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)));
     }
 
@@ -71,7 +65,7 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
         plan.Add(new DefinitionStep.OnDefinition(new(record, next), action));
 
     public void Rename(TableDescriptor record, string name) =>
-        new AlterTablePlanner(new(new(catalog, record.Spec, context), plan)).Rename(FreeName(name));
+        new AlterTablePlanner(new(new(catalog, record.Spec, context), plan)).Rename(StoredNameOf(name));
 
     /// <summary>Returns a type in the format that all nodes of the cluster can read.</summary>
     public DefinedType AsStored(DefinedType type)
@@ -82,21 +76,22 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
                 SqlStates.LimitExceeded, $"the definition of a type can have at most {DefinitionCharsMax} characters", plan.Offset);
         }
 
-        return type.With(type.Identity, isOnlyText: catalog.Version < ClusterVersion.Fourth);
+        // The text lacks the id of a temporary type.
+        var isOnlyText = catalog.Version < ClusterVersion.Fourth && !TemporaryNames.IsSchema(type.Identity.Schema);
+        return type.With(type.Identity, isOnlyText);
     }
 
-    private string FreeName(string stored)
+    // Fails unless a type can get the name.
+    private string StoredNameOf(string name)
     {
-        if (catalog.HasTable(stored) && !catalog.HasSequence(stored))
+        if (catalog.RecordOfType(name) is not null || (catalog.HasTable(name) && !catalog.HasSequence(name)))
         {
-            throw Exists(new(QualifiedNames.LocalOf(stored), IsQuoted: true, plan.Offset));
+            throw Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, plan.Offset));
         }
 
-        if (catalog.IsTaken(stored))
-        {
-            throw SqlException.Unsupported("a type with the name of an index or sequence", plan.Offset);
-        }
-
-        return stored;
+        // A serial gets a record with its name when it is detached.
+        var isOfSequence = catalog.HasSequence(name) || catalog.SerialOf(name) is not null;
+        var looksBeside = RowlessObjects.NameInSql(RowlessObjects.TableOf(name, RecordKind.Type)) != name;
+        return isOfSequence || looksBeside ? RowlessObjects.BesideSequence(name) : name;
     }
 }
