@@ -54,7 +54,7 @@ internal sealed class RestartedStatements(SessionState state)
 
     private StatementNeeds GrantableTo(ScriptPart part)
     {
-        var mayDefine = !state.IsReadOnly && state.SystemTime is null && !state.Block.IsOptimistic;
+        var mayDefine = !state.IsReadOnly && !state.ReadsPast(part) && !state.Block.IsOptimistic;
         return part.Cursor is not null ? StatementNeeds.CurrentValues | StatementNeeds.SessionFacts
             : mayDefine ? ~StatementNeeds.None
             : ~StatementNeeds.ChangesSchema;

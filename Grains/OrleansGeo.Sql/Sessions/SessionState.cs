@@ -116,6 +116,9 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
         return Done(begin.Tag, wasExplicit ? "there is already a transaction in progress" : null);
     }
 
+    /// <summary>True if a statement or its block has AS OF SYSTEM TIME. It is then never forwarded, and never a step of a block.</summary>
+    public bool ReadsPast(ScriptPart part) => SystemTime is not null || SystemTimeClause.Of(part.Statements[0]) is not null;
+
     /// <summary>Sets <see cref="SystemTime"/>.</summary>
     /// <exception cref="SqlException">The block has read already.</exception>
     public void SetSystemTime(HlcTimestamp at)

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Plans;
-using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -99,7 +98,7 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
 
         var (wasOptimistic, hadDraft, commitsWrites) = (state.Block.IsOptimistic, state.Block.HasDraft, commits && Writes(queries));
         var isAlone = (commits || state.SystemTime is not null) && state.Block.Transaction is null && queries is [var only]
-            && !LocksTables(only) && (!StaysHere || ReadsPast(only));
+            && !LocksTables(only) && (!StaysHere || state.ReadsPast(only.Part));
         using var prolonging = new Prolonging(scope, request.Batch.MayRunLong, StatementTimeout);
         var part = isLast && StatementTimeout is null ? scope : BeginPart();
         QueryOutcomes outcomes;
@@ -273,7 +272,8 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
             return new QueryOutcomes(first.IsOk ? [first.Value] : [], first.Error) { IsPaused = first.IsOk && !_mayStream };
         }
 
-        return MayPause && prepared is { Queries: [{ ReturnsRows: true }] } ? null
+        // A block would read the present.
+        return MayPause && prepared is { Bound: ReadBound.StrongRead, Queries: [{ ReturnsRows: true }] } ? null
             : new QueryOutcomes([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
     }
 
@@ -414,9 +414,6 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
         handle = handle with { Id = _core.RandomId() };
         return (await StepRun.RunInTurnAsync(sql, part, LocalStepOf(StepOf(handle, queries, end), queries)), handle);
     }
-
-    // Such a query is never forwarded, and cannot use a temporary table.
-    private bool ReadsPast(SessionQuery query) => state.SystemTime is not null || SystemTimeClause.Of(query.Part.Statements[0]) is not null;
 
     private bool LocksTables(SessionQuery query) =>
         state.Block.IsExplicit && query.Part.Truncates && query.Sql.Connection!.Settings is var settings

@@ -250,6 +250,20 @@ public sealed class LargeResultTests
         Assert.StartsWith("57", Fetch(Europe, first).Error?.Facts?[SqlFacts.State], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("same(n)")]
+    [InlineData("set_config('app.user', 'ann', false)")]
+    public void A_large_result_that_cannot_run_twice_never_takes_a_query_of_the_past_to_the_present(string call)
+    {
+        Must("CREATE FUNCTION same(n bigint) RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN n; END $$");
+        var past = $"AS OF SYSTEM TIME '{_story.Host.Query(1, "UPDATE items SET n = 1 WHERE id = 1").Meta.ReadTimestamp}'";
+        var (connection, query) = (_story.Connect(1), $"SELECT {call}, repeat('x', 10000) FROM items");
+
+        Assert.Equal("54000", SendPausing(connection, $"{query} {past}", skipped: 0).State);
+        Assert.Equal("", _story.Send(connection, $"BEGIN {past}"));
+        Assert.Equal("54000", SendPausing(connection, query, skipped: 0).State);
+    }
+
     private SqlResult Begin(SimSqlConnection connection, string text)
     {
         var answer = _story.Finish(_story.Start(connection, text));

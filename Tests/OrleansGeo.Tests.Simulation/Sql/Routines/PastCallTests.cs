@@ -16,6 +16,7 @@ public sealed class PastCallTests
             CREATE FUNCTION total() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT sum(n) FROM items); END $$;
             CREATE FUNCTION twice() RETURNS bigint LANGUAGE sql AS $$ SELECT total() + total() FROM items LIMIT 1 $$;
             CREATE FUNCTION bump() RETURNS int LANGUAGE sql AS $$ UPDATE items SET n = n + 1 WHERE id = 1 RETURNING n $$;
+            CREATE FUNCTION define() RETURNS void LANGUAGE plpgsql AS $$ BEGIN CREATE TABLE t (); END $$;
             CREATE SCHEMA other;
             CREATE FUNCTION other.hidden() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN public.total(); END $$;
             CREATE FUNCTION unseen() RETURNS bigint LANGUAGE plpgsql
@@ -59,6 +60,12 @@ public sealed class PastCallTests
     public void A_function_that_the_outline_does_not_show_reads_the_present()
     {
         Assert.Equal("8", Host.Query(Europe, "SELECT unseen()").Text());
+    }
+
+    [Fact]
+    public void A_function_cannot_change_the_schema_in_the_past()
+    {
+        Assert.Equal("25006", _story.Send(_story.Connect(Europe), $"SELECT define() FROM items {_past} LIMIT 1"));
     }
 
     [Fact]
