@@ -109,7 +109,8 @@ internal sealed class TemporaryRows
     /// <summary>Makes the uncommitted versions count, or discards them.</summary>
     public void EndTransaction(bool isCommitted)
     {
-        if (!isCommitted && HasUncommitted)
+        var discards = !isCommitted && HasUncommitted;
+        if (discards)
         {
             _rolledBack.Add((_ended, _newest));
         }
@@ -119,6 +120,12 @@ internal sealed class TemporaryRows
         {
             Prune(page);
             RemoveIfEmpty(PositionOf(page.First));
+        }
+
+        // Only the file can still have discarded versions.
+        if (discards && _written.TrueForAll(static page => page.Stored is null))
+        {
+            _rolledBack.RemoveAt(_rolledBack.Count - 1);
         }
 
         _written.Clear();
