@@ -48,7 +48,11 @@ internal sealed record UpdateSyntax(
 internal sealed record DeleteSyntax(TableSyntax Table, FromSyntax? Using, ExpressionSyntax? Where, int Offset) : WriteSyntax(Table, Offset);
 
 internal sealed record TruncateSyntax(ImmutableArray<TableSyntax> Tables, bool RestartsIdentity, bool Cascades, int Offset)
-    : WriteSyntax(Tables[0], Offset);
+    : WriteSyntax(Tables[0], Offset)
+{
+    /// <summary>True if it executes ON COMMIT DELETE ROWS.</summary>
+    public bool SkipsTriggers { get; init; }
+}
 
 /// <summary>SET CONSTRAINTS. It counts as a query without rows, because it acts on the transaction, wherever that runs.</summary>
 /// <param name="Names">The constraints; empty for all.</param>

@@ -107,7 +107,8 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
     private async Task<bool> IsLargeAsync()
     {
         var needsNewCounters = RestartsIdentity && plan.Truncated.Any(NeedsNewCounter);
-        if (plan.Truncated.Any(static table => table.HasTriggersFor(TriggerEvent.Truncate)))
+        if (!Statements.Any(static one => one.SkipsTriggers)
+            && plan.Truncated.Any(static table => table.HasTriggersFor(TriggerEvent.Truncate)))
         {
             if (needsNewCounters)
             {

@@ -251,6 +251,11 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         RefuseAggregate(routine, isRefused: !alter.Options.IsEmpty, "CREATE OR REPLACE");
         catalog.RequireSchema(alter.NewSchema);
         var schema = alter.NewSchema?.Text ?? routine.Schema;
+        if (TemporaryNames.IsSchema(routine.Schema) && schema != routine.Schema)
+        {
+            throw SqlException.Unsupported("moving a temporary function to another schema", alter.Offset);
+        }
+
         var next = alter.Options.Aggregate(routine.Syntax, static (before, option) => option(before));
         (next, var comment) = (next with { Name = alter.NewName?.Text ?? next.Name }, CommentOf(routine));
         RoutineRules.CheckOptions(next);

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -79,7 +81,14 @@ internal static class TemporaryCommit
             Connection = new(EvaluationContext.DefaultUser, settings, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []),
         };
         scope.Schema.Draft = block.Draft;
-        var (_, error) = await new BlockRunner(sql, block, scope, text).RunAsync(parsed: null);
+        var statement = WithoutTriggers(Script.ParsePart(text.Text)[0].Statements[0]);
+        var (_, error) = await new BlockRunner(sql, block, scope, text).RunAsync(new(0, [statement]));
         return error is null ? null : error with { Facts = error.Facts?.Remove(SqlFacts.Position) };
     }
+
+    // PostgreSQL fires none either. These statements have all rights, so they must not run the code of a user.
+    private static SqlStatement WithoutTriggers(SqlStatement statement) =>
+        statement is QueryStatement { Query: TruncateSyntax truncate } query
+            ? query with { Query = truncate with { SkipsTriggers = true } }
+            : statement;
 }

@@ -57,7 +57,8 @@ internal static class ReachedTriggers
 
     private static IEnumerable<TableEvent> ChangesOf(PreparedQuery query)
     {
-        foreach (var write in MergeNode.Expand(query.Plan.Descendants()).OfType<WriteNode>())
+        var writes = MergeNode.Expand(query.Plan.Descendants()).OfType<WriteNode>();
+        foreach (var write in writes.Where(write => !query.Truncates || !write.Triggered.IsEmpty))
         {
             var table = StoreCatalog.InfoOf(write.Table);
             yield return write switch

@@ -94,7 +94,8 @@ internal static class WriteBinder
             if (restarts)
                 scope.Statement.SequenceTables.TryAdd(table.Name, table);
             var deleted = new DeleteNode(stored.Scan, table, stored.Handle) { RestartsSequences = restarts };
-            deletes.Add(new ProjectNode(deleted with { Triggered = new TriggerSteps(table, TriggerEvent.Truncate).Triggered }, []));
+            var triggered = syntax.SkipsTriggers ? [] : new TriggerSteps(table, TriggerEvent.Truncate).Triggered;
+            deletes.Add(new ProjectNode(deleted with { Triggered = triggered }, []));
         }
 
         return new(deletes.Aggregate((left, right) => new SetOperationNode(SetOperator.Union, All: true, [], left, right)), []);

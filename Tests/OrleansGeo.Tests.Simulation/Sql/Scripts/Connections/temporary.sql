@@ -354,3 +354,32 @@ SELECT (ROW(1, 2)::pair).b;
 -- refused: 0A000
 CREATE TEMP TABLE pairs (list pair[]);
 > CREATE TABLE
+
+-- ON COMMIT DELETE ROWS fires no trigger.
+CREATE TABLE truncations (at text);
+> CREATE TABLE
+CREATE FUNCTION pg_temp.note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO truncations VALUES (TG_WHEN); RETURN NULL; END $$;
+> CREATE FUNCTION
+CREATE TEMP TABLE watched (a int) ON COMMIT DELETE ROWS;
+> CREATE TABLE
+CREATE TRIGGER early BEFORE TRUNCATE ON watched EXECUTE FUNCTION pg_temp.note();
+> CREATE TRIGGER
+CREATE TRIGGER late AFTER TRUNCATE OR DELETE ON watched EXECUTE FUNCTION pg_temp.note();
+> CREATE TRIGGER
+INSERT INTO watched VALUES (1);
+> INSERT 0 1
+SELECT (SELECT count(*) FROM watched) AS kept, (SELECT count(*) FROM truncations) AS fired;
+> kept: bigint | fired: bigint
+> 0 | 0
+TRUNCATE watched;
+> TRUNCATE TABLE
+SELECT at FROM truncations ORDER BY at;
+> at: text
+> AFTER
+> BEFORE
+
+-- A temporary function stays temporary.
+CREATE FUNCTION pg_temp.stays() RETURNS int LANGUAGE sql AS $$ SELECT 1 $$;
+> CREATE FUNCTION
+ALTER FUNCTION pg_temp.stays SET SCHEMA public;
+> ERROR 0A000
