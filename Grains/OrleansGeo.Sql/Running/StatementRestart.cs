@@ -39,7 +39,7 @@ internal sealed record StatementRestart(StatementNeeds Needs, SqlLargeWrite? Lar
 
     /// <summary>Returns the error for a statement that would have to restart after an effect that cannot be undone.</summary>
     public static GeoError RefusalAfter(string effect) => SqlErrors.Of(
-        SqlException.Unsupported($"after {effect}, DDL, currval, an advisory lock or a temporary table that only EXECUTE reveals"), "");
+        SqlException.Unsupported($"restarting a statement after {effect}, for code that the node could not predict,"), "");
 
     /// <summary>True if an exception asks for a restart with further needs.</summary>
     public static bool HasNeeds(Exception failure) => Of((failure as StoreFailedException)?.Error) is { Large: null };
