@@ -101,6 +101,11 @@ internal static class CollationRules
             var name => SearchOf(name, arguments) is "ILIKE" or RegularExpressions,
         };
 
+    /// <summary>True for a search by a regular expression that is known to use the classes or cases of a collation.</summary>
+    public static bool IsCollatedSearch(Expression node) =>
+        node is Call { Arguments: [{ Type.Collation: not null }, ..] } call
+        && HasClassesOrCase(call.Function.Name.Split(' ')[0], call.Arguments);
+
     /// <summary>Fails with 0A000 for citext, which always has the case of the default collation of other databases.</summary>
     public static void RefuseCitextWithAsciiCase(SqlType type) =>
         SqlException.UnsupportedIf((type.Element ?? type).Kind == TypeKind.Citext, "citext in a database with LC_CTYPE \"C\"");
@@ -134,12 +139,10 @@ internal static class CollationRules
             throw UndecidedOrder.Error(search ?? name);
         }
 
-        // Otherwise a table could get a check that no row passes.
-        if (search == RegularExpressions && collation is { IsDeterministic: true } && arguments is [_, var pattern, ..])
-        {
-            var text = WithoutCollate(pattern) is Constant { Value.Reference: string known } ? known : "";
-            PatternFunctions.CheckCollation(text, ignoresCase: name.EndsWith('*'), collation);
-        }
+        // The type citext cannot pass the collation of another argument to the search.
+        SqlException.UnsupportedIf(
+            collation is not null && arguments is [{ Type.Kind: TypeKind.Citext }, ..] && HasClassesOrCase(name, arguments),
+            "COLLATE with citext");
 
         if (search is not null && collation is { IsDeterministic: false })
         {
@@ -160,6 +163,10 @@ internal static class CollationRules
         "hashtext" or "hashtextextended" => name,
         _ => null,
     };
+
+    private static bool HasClassesOrCase(string name, ImmutableArray<Expression> arguments) =>
+        SearchOf(name, arguments) == RegularExpressions && (name.EndsWith('*')
+            || (WithoutCollate(arguments[1]) is Constant { Value.Reference: string text } && PatternFunctions.DependsOnCollation(text)));
 
     // An operand that already gives the same result stays as it is, so that an index can serve it.
     private static Expression Compare(Expression node, ComparisonOperator comparison, Collation? collation)

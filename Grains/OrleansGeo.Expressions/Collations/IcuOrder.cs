@@ -33,11 +33,7 @@ internal sealed class IcuOrder : TextOrder
     {
         get
         {
-            if (LoadFailure is { } why)
-            {
-                throw new SqlException(SqlStates.WrongObjectState, why);
-            }
-
+            RequireLibrary();
             return UCultureInfo.InvariantCulture;
         }
     }
@@ -49,6 +45,15 @@ internal sealed class IcuOrder : TextOrder
 
     public static IcuOrder Of(IcuSettings settings, bool isDeterministic) =>
         s_orders.GetOrAdd((settings, isDeterministic), static key => new(key.Item1, key.Item2));
+
+    /// <summary>Fails if there is a <see cref="LoadFailure"/>.</summary>
+    public static void RequireLibrary()
+    {
+        if (LoadFailure is { } why)
+        {
+            throw new SqlException(SqlStates.WrongObjectState, why);
+        }
+    }
 
     public override int Compare(ReadOnlyMemory<char> left, ReadOnlyMemory<char> right) => left.Span.SequenceEqual(right.Span) ? 0
         : CompareInIcu(left, right) is var order && order == 0 && IsDeterministic ? CodePoints.Compare(left.Span, right.Span)

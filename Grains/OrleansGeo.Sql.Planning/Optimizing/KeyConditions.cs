@@ -60,7 +60,7 @@ internal sealed class KeyConditions(ScanNode scan)
             when pattern is not Constant { Value.Reference: string and ['%' or '_', ..] } =>
             Create(text, KeyComparison.GreaterOrEqual, KeyForm.Pattern, [pattern]),
         Call { Function.Name: "~", Arguments: [{ Type.Kind: TypeKind.Text } text, Constant { Value.Reference: string regex } pattern] }
-            when RegexPrefix.Of(regex) is [not ('%' or '_'), ..] start =>
+            when RegexPrefix.Of(regex, text.Type.Collation) is [not ('%' or '_'), ..] start =>
             Create(text, KeyComparison.GreaterOrEqual, KeyForm.Pattern, [new Constant(SqlValue.Text(start), pattern.Type)]),
         _ => [],
     };

@@ -175,6 +175,12 @@ public sealed class CallingDefinitionTests
             ok ALTER TABLE items RENAME n TO amount
             55000 ALTER TABLE items ADD CHECK (is_valid(amount))
             55000 CREATE TABLE log (author text DEFAULT current_user)
+            ok CREATE TABLE words (w text COLLATE "C" CHECK (w ~ '^a'))
+            55000 ALTER TABLE words ADD CHECK (w ~ '\w')
+            55000 CREATE INDEX ON words (w) WHERE w ~* 'a'
+            55000 CREATE DOMAIN word AS text CHECK (VALUE COLLATE "C" ~ '\w')
+            ok CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
+            55000 CREATE TRIGGER pass BEFORE INSERT ON words FOR EACH ROW WHEN (NEW.w ~* 'a') EXECUTE FUNCTION pass()
             ok CREATE TABLE turns (id int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME numbers MINVALUE 0 START 1))
             ok ALTER TABLE turns ALTER id SET INCREMENT 2 RESTART
             55000 ALTER SEQUENCE numbers CYCLE

@@ -14,8 +14,8 @@ internal enum ClassUse
 }
 
 /// <summary>
-/// The named classes, as the C library defines them for C.utf8. It uses properties of Unicode that .NET lacks, so a text with one of the
-/// characters for which they matter is refused.
+/// The named classes. For the default collation, they are those of the C library for C.utf8. It uses properties of Unicode that .NET lacks,
+/// so a text with one of the characters for which they matter is refused. In "C", they have only characters of ASCII.
 /// </summary>
 internal static class CharacterClasses
 {
@@ -25,26 +25,13 @@ internal static class CharacterClasses
     private static readonly CharacterSet s_space = CharacterSet.Where(IsSpace);
     private static readonly CharacterSet s_print = CharacterSet.Where(IsPrintable);
 
-    public static CharacterSet Word => s_word;
+    public static CharacterSet WordOf(Collation? collation) => Find("word", collation)!.Value.Set;
 
-    public static (CharacterSet Set, ClassUse Use)? Find(string name, bool ignoresCase) => name switch
+    public static (CharacterSet Set, ClassUse Use)? Find(string name, Collation? collation) => collation switch
     {
-        "digit" => (s_digit, ClassUse.None),
-        "xdigit" => (new([('0', '9'), ('A', 'F'), ('a', 'f')]), ClassUse.None),
-        "ascii" => (new([(0, 0x7F)]), ClassUse.None),
-        "blank" => (new([(' ', ' '), ('\t', '\t')]), ClassUse.None),
-        "cntrl" => (new([(0, 0x1F), (0x7F, 0x9F)]), ClassUse.None),
-        "space" => (s_space, ClassUse.None),
-        "alpha" => (s_alpha, ClassUse.Letters),
-        "alnum" => (s_alpha.Union(s_digit), ClassUse.Letters),
-        "word" => (s_word, ClassUse.Letters),
-        "upper" or "lower" when ignoresCase => (s_alpha, ClassUse.Letters),
-        "upper" => (CharacterSet.Where(char.IsUpper), ClassUse.CaseOrPunctuation),
-        "lower" => (CharacterSet.Where(c => char.IsLower(c) || c is 'ª' or 'º'), ClassUse.CaseOrPunctuation),
-        "print" => (s_print, ClassUse.CaseOrPunctuation),
-        "graph" => (s_print.Complement().Union(s_space).Complement(), ClassUse.CaseOrPunctuation),
-        "punct" => (s_print.Complement().Union(s_space).Union(s_alpha).Union(s_digit).Complement(), ClassUse.CaseOrPunctuation),
-        _ => null,
+        { Locale: not null } when IcuClasses.Find(name) is { } set => (set, ClassUse.Letters),
+        { Locale: null } when name != "cntrl" && FindDefault(name) is var (set, _) => (set.OnlyAscii(), ClassUse.None),
+        _ => FindDefault(name),
     };
 
     public static void RequireCertain(string text, ClassUse use)
@@ -62,6 +49,25 @@ internal static class CharacterClasses
             }
         }
     }
+
+    private static (CharacterSet Set, ClassUse Use)? FindDefault(string name) => name switch
+    {
+        "digit" => (s_digit, ClassUse.None),
+        "xdigit" => (new([('0', '9'), ('A', 'F'), ('a', 'f')]), ClassUse.None),
+        "ascii" => (new([(0, 0x7F)]), ClassUse.None),
+        "blank" => (new([(' ', ' '), ('\t', '\t')]), ClassUse.None),
+        "cntrl" => (new([(0, 0x1F), (0x7F, 0x9F)]), ClassUse.None),
+        "space" => (s_space, ClassUse.None),
+        "alpha" => (s_alpha, ClassUse.Letters),
+        "alnum" => (s_alpha.Union(s_digit), ClassUse.Letters),
+        "word" => (s_word, ClassUse.Letters),
+        "upper" => (CharacterSet.Where(char.IsUpper), ClassUse.CaseOrPunctuation),
+        "lower" => (CharacterSet.Where(c => char.IsLower(c) || c is 'ª' or 'º'), ClassUse.CaseOrPunctuation),
+        "print" => (s_print, ClassUse.CaseOrPunctuation),
+        "graph" => (s_print.Complement().Union(s_space).Complement(), ClassUse.CaseOrPunctuation),
+        "punct" => (s_print.Complement().Union(s_space).Union(s_alpha).Union(s_digit).Complement(), ClassUse.CaseOrPunctuation),
+        _ => null,
+    };
 
     private static bool IsCertain(Rune rune, ClassUse use) => Rune.GetUnicodeCategory(rune) switch
     {

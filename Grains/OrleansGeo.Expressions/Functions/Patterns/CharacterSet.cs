@@ -33,6 +33,9 @@ internal sealed class CharacterSet
     /// <summary>The code point of a set that has exactly one; else null.</summary>
     public int? Only => _ranges is [var (first, last)] && first == last ? first : null;
 
+    /// <summary>The code points at which a range of the set, or a gap after one, begins.</summary>
+    public IEnumerable<int> Edges => _ranges.SelectMany(static range => (int[])[range.First, range.Last + 1]);
+
     public static CharacterSet Of(int codePoint) => new([(codePoint, codePoint)]);
 
     /// <summary>Returns the matching characters of the basic plane.</summary>
@@ -40,6 +43,8 @@ internal sealed class CharacterSet
         new(Enumerable.Range(0, 0x10000).Where(c => matches((char)c)).Select(c => (c, c)));
 
     public CharacterSet Union(CharacterSet other) => new(_ranges.Concat(other._ranges));
+
+    public CharacterSet OnlyAscii() => new(Within(0, 0x7F));
 
     public CharacterSet Complement() => new(
         _ranges.Select(range => range.Last + 1).Prepend(0).Zip(_ranges.Select(range => range.First - 1).Append(LastCodePoint))
@@ -64,10 +69,16 @@ internal sealed class CharacterSet
         return false;
     }
 
-    public CharacterSet WithOtherCases()
+    public CharacterSet WithOtherCases(Collation? collation)
     {
-        var cased = string.Concat(Within(0, LastWithCase).SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1))
-            .Where(Rune.IsValid).Select(char.ConvertFromUtf32));
+        var members = Within(0, collation is { Locale: null } ? 0x7F : LastWithCase)
+            .SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1)).Where(Rune.IsValid);
+        if (collation is { Locale: not null })
+        {
+            return Union(new(members.SelectMany(IcuClasses.CasesOf).Select(static other => (other, other))));
+        }
+
+        var cased = string.Concat(members.Select(char.ConvertFromUtf32));
         var (lower, upper) = (CodePoints.ToLower(cased), CodePoints.ToUpper(cased));
         return Union(new((lower + upper).EnumerateRunes().Select(rune => (rune.Value, rune.Value))));
     }

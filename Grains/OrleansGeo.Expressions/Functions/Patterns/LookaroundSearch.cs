@@ -4,7 +4,7 @@ namespace OrleansGeo.Expressions;
 /// Searches one text with an expression that has lookahead or lookbehind. .NET would backtrack for it, without a limit of work. This
 /// search follows all ways at once, as a set of positions, and so knows no captures.
 /// </summary>
-internal sealed class LookaroundSearch(string text, EvaluationContext context)
+internal sealed class LookaroundSearch(string text, CharacterSet word, EvaluationContext context)
 {
     private const int PositionWorkBytes = 32;
 
@@ -78,6 +78,6 @@ internal sealed class LookaroundSearch(string text, EvaluationContext context)
         RegexNode.Anchor.TextEnd => at == text.Length,
         RegexNode.Anchor.LineStart => at == 0 || text[at - 1] == '\n',
         RegexNode.Anchor.LineEnd => at == text.Length || text[at] == '\n',
-        _ => (Pass(CharacterClasses.Word, at, isBackward: true) < 0) != (Pass(CharacterClasses.Word, at, isBackward: false) < 0),
+        _ => (Pass(word, at, isBackward: true) < 0) != (Pass(word, at, isBackward: false) < 0),
     };
 }

@@ -30,8 +30,9 @@ internal static class PatternFunctions
         catalog.Add("like_escape", text, text, text, (a, b) => SqlValue.Text(LikePattern.WithBackslash(a.AsText, b.AsText)));
         catalog.Add("like_escape", bytea, bytea, bytea, (a, b) =>
             SqlValue.Bytea(Encoding.Latin1.GetBytes(LikePattern.WithBackslash(Latin1(a), Latin1(b)))));
-        AddRegex(catalog, "substring", [text, text], text, _ => default, (call, pattern, _) =>
-            FirstMatch(call, pattern) is { } match ? SqlValue.Text(RegexPattern.Capture(match, Math.Min(pattern.Captures, 1))) : default);
+        AddRegex(catalog, "substring", [text, text], text, _ => default, (call, pattern, _) => FirstMatch(call, pattern) is { } match
+            ? SqlValue.Text(RegexPattern.Capture(call[0].AsText, match, Math.Min(pattern.Captures, 1)))
+            : default);
         foreach (var flags in new SqlType[][] { [], [text] })
         {
             AddRegex(catalog, "regexp_replace", [text, text, text, .. flags], text, call => FlagsAt(call, 3, allowsGlobal: true), Replace);
@@ -42,16 +43,6 @@ internal static class PatternFunctions
         }
 
         catalog.AddUnsupported("substring", text, text, text);
-    }
-
-    /// <summary>Fails with 0A000 if a collation would change what a regular expression matches.</summary>
-    public static void CheckCollation(string pattern, bool ignoresCase, Collation? collation)
-    {
-        if (collation is not null && (ignoresCase || DependsOnCollation(pattern)))
-        {
-            throw SqlException.Unsupported(
-                "a regular expression with classes of characters or without case, with LC_CTYPE \"C\" or without COLLATE \"default\",");
-        }
     }
 
     /// <summary>True for options at the start of a pattern, which can turn case off, and for classes and borders of words.</summary>
@@ -105,14 +96,14 @@ internal static class PatternFunctions
         pattern.Matches(call[0].AsText, call.Context).FirstOrDefault();
 
     private static SqlValue Captures(Invocation call, RegexPattern pattern, RegexFlags flags) =>
-        FirstMatch(call, pattern) is { } match ? CapturesOf(match, pattern) : default;
+        FirstMatch(call, pattern) is { } match ? CapturesOf(call[0].AsText, match, pattern) : default;
 
     /// <summary>Returns an array with the captures of a match, or with the whole match if its pattern has none.</summary>
-    public static SqlValue CapturesOf(Match match, RegexPattern pattern)
+    public static SqlValue CapturesOf(string text, Match match, RegexPattern pattern)
     {
         var numbers = pattern.Captures == 0 ? [0] : Enumerable.Range(1, pattern.Captures);
         ValueLimits.CheckLength(match.Groups.Values.Skip(1).Sum(group => (long)group.Length));
-        return SqlValue.Array([.. numbers.Select(number => SqlValue.Text(RegexPattern.Capture(match, number)))]);
+        return SqlValue.Array([.. numbers.Select(number => SqlValue.Text(RegexPattern.Capture(text, match, number)))]);
     }
 
     private static SqlValue Replace(Invocation call, RegexPattern pattern, RegexFlags flags) =>
@@ -131,8 +122,8 @@ internal static class PatternFunctions
             {
                 var (part, width) = rest switch
                 {
-                    ['\\', >= '1' and <= '9' and var digit, ..] => (RegexPattern.Capture(match, digit - '0') ?? "", 2),
-                    ['\\', '&', ..] => (match.Value, 2),
+                    ['\\', >= '1' and <= '9' and var digit, ..] => (RegexPattern.Capture(text, match, digit - '0') ?? "", 2),
+                    ['\\', '&', ..] => (RegexPattern.ValueOf(text, match), 2),
                     ['\\', '\\', ..] => (@"\", 2),
                     _ => (null, 1),
                 };

@@ -21,7 +21,6 @@ internal sealed class RegexCache
             _patterns.Clear();
         }
 
-        PatternFunctions.CheckCollation(key.Text, flags.IgnoresCase, key.Collation);
-        return _patterns[key] = new(key.Text, flags);
+        return _patterns[key] = new(key.Text, flags, key.Collation);
     }
 }

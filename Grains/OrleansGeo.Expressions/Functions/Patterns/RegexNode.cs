@@ -19,7 +19,8 @@ internal abstract record RegexNode
     public IEnumerable<RegexNode> WithAllParts => Parts.SelectMany(part => part.WithAllParts).Prepend(this);
 
     /// <summary>Returns the pattern in the syntax of .NET.</summary>
-    public abstract string ToPattern();
+    /// <param name="write">Returns the pattern for one character of a set.</param>
+    public abstract string ToPattern(Func<CharacterSet, string> write);
 
     internal sealed record Character(CharacterSet Set) : RegexNode
     {
@@ -31,7 +32,7 @@ internal abstract record RegexNode
 
         public override double Size => 1;
 
-        public override string ToPattern() => Set.ToPattern();
+        public override string ToPattern(Func<CharacterSet, string> write) => write(Set);
     }
 
     internal sealed record Anchor(string Pattern) : RegexNode
@@ -49,7 +50,7 @@ internal abstract record RegexNode
 
         public override double Size => 1;
 
-        public override string ToPattern() => Pattern;
+        public override string ToPattern(Func<CharacterSet, string> write) => Pattern;
     }
 
     /// <summary>Lookahead or lookbehind: the condition that a match of the body begins, or ends, at a position.</summary>
@@ -65,7 +66,8 @@ internal abstract record RegexNode
 
         public override IEnumerable<RegexNode> Parts => [Body];
 
-        public override string ToPattern() => $"(?{(IsAhead ? "" : "<")}{(IsNegated ? '!' : '=')}{Body.ToPattern()})";
+        public override string ToPattern(Func<CharacterSet, string> write) =>
+            $"(?{(IsAhead ? "" : "<")}{(IsNegated ? '!' : '=')}{Body.ToPattern(write)})";
     }
 
     internal sealed record Sequence(List<RegexNode> Items) : RegexNode
@@ -81,7 +83,7 @@ internal abstract record RegexNode
 
         public override IEnumerable<RegexNode> Parts => Items;
 
-        public override string ToPattern() => string.Concat(Items.Select(item => item.ToPattern()));
+        public override string ToPattern(Func<CharacterSet, string> write) => string.Concat(Items.Select(item => item.ToPattern(write)));
     }
 
     /// <summary>Alternatives in parentheses, or the whole expression.</summary>
@@ -98,8 +100,8 @@ internal abstract record RegexNode
 
         public override IEnumerable<RegexNode> Parts => Branches;
 
-        public override string ToPattern() =>
-            $"(?{(Number > 0 ? $"<g{Number}>" : ":")}{string.Join('|', Branches.Select(branch => branch.ToPattern()))})";
+        public override string ToPattern(Func<CharacterSet, string> write) =>
+            $"(?{(Number > 0 ? $"<g{Number}>" : ":")}{string.Join('|', Branches.Select(branch => branch.ToPattern(write)))})";
     }
 
     /// <summary>A part with a quantifier. <paramref name="IsLazy"/> is null for {n}, which has no preference.</summary>
@@ -115,6 +117,7 @@ internal abstract record RegexNode
 
         public override IEnumerable<RegexNode> Parts => [Body];
 
-        public override string ToPattern() => $"{Body.ToPattern()}{{{Min},{Max}}}{(IsLazy == true ? "?" : "")}";
+        public override string ToPattern(Func<CharacterSet, string> write) =>
+            $"{Body.ToPattern(write)}{{{Min},{Max}}}{(IsLazy == true ? "?" : "")}";
     }
 }

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace OrleansGeo.Expressions;
 
 /// <summary>Reads PostgreSQL's advanced regular expressions (section 9.7.3 of its manual), without back references.</summary>
-internal sealed class RegexParser(string pattern, RegexFlags flags)
+internal sealed class RegexParser(string pattern, RegexFlags flags, Collation? collation)
 {
     private const int DepthMax = 50;
     private const int RepeatMax = 255;
@@ -68,9 +68,9 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     private static SqlException Unsupported(string feature) => SqlException.Unsupported($"{feature} in a regular expression");
 
     /// <summary>.NET has only one anchor for both ends of a word. It means the same beside a part that must be in a word.</summary>
-    private static bool IsInWord(RegexNode? node, Index side) => node switch
+    private bool IsInWord(RegexNode? node, Index side) => node switch
     {
-        RegexNode.Character character => !character.Set.Overlaps(CharacterClasses.Word.Complement()),
+        RegexNode.Character character => !character.Set.Overlaps(CharacterClasses.WordOf(collation).Complement()),
         RegexNode.Repeat repeat => repeat.Min > 0 && IsInWord(repeat.Body, side),
         RegexNode.Group group => group.Branches.TrueForAll(branch => IsInWord(branch.Items.ElementAtOrDefault(side), side)),
         _ => false,
@@ -264,7 +264,8 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     private CharacterSet Class(string name)
     {
-        var (set, use) = CharacterClasses.Find(name, _flags.IgnoresCase) ?? throw Invalid("invalid character class");
+        var (set, use) = CharacterClasses.Find(_flags.IgnoresCase && name is "upper" or "lower" ? "alpha" : name, collation)
+            ?? throw Invalid("invalid character class");
         ClassUse |= use;
         RefuseIfTooComplex(use != ClassUse.None && ++_namedClasses > NamedClassesMax);
 
@@ -327,7 +328,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         _casedCharacters += set.Count;
         RefuseIfTooComplex(_casedCharacters > CasedCharactersMax);
 
-        return set.WithOtherCases();
+        return set.WithOtherCases(collation);
     }
 
     private CharacterSet Negate(CharacterSet set) => (_flags.StopsAtNewline ? set.Union(CharacterSet.Of('\n')) : set).Complement();

@@ -15,20 +15,26 @@ internal sealed partial class RegexPattern
     private readonly RegexNode.Group _root;
     private readonly bool _hasLookaround;
     private readonly ClassUse _classUse;
+    private readonly CharacterSet _word;
+    private readonly StandIns? _standIns;
     private readonly bool _readsAhead;
     private readonly long _workPerCharacter;
     private Regex? _whole;
     private Regex[]? _branches;
 
-    public RegexPattern(string pattern, RegexFlags flags)
+    public RegexPattern(string pattern, RegexFlags flags, Collation? collation)
     {
         RegexParser.RefuseIfTooComplex(pattern.Length > LengthMax);
-        var parser = new RegexParser(pattern, flags);
+        var parser = new RegexParser(pattern, flags, collation);
         _root = parser.Parse();
         RegexParser.RefuseIfTooComplex(_root.Size > SizeMax || _root.WithAllParts.Any(IsNestedAndAmbiguous));
 
-        (Captures, _classUse) = (parser.Captures, parser.ClassUse);
+        (Captures, _classUse) = (parser.Captures, collation is null ? parser.ClassUse : ClassUse.None);
+        _word = parser.ClassUse.HasFlag(ClassUse.WordBoundaries) ? CharacterClasses.WordOf(collation) : CharacterSet.Empty;
         _hasLookaround = _root.WithAllParts.Any(part => part is RegexNode.Lookaround);
+
+        // Stand-ins also keep the automaton small for the classes of ICU, which have hundreds of ranges of surrogate pairs.
+        _standIns = collation is null || parser.ClassUse == ClassUse.None || _hasLookaround ? null : new(_root, _word);
         _readsAhead = (_root.Branches.Count > 1 || !RegexAmbiguity.IsChain(_root))
             && _root.WithAllParts.Any(part => part is RegexNode.Repeat { Max: null });
 
@@ -40,17 +46,20 @@ internal sealed partial class RegexPattern
     public int Captures { get; }
 
     /// <summary>Returns a capture, or the whole match for 0. It is null if the capture took no part in the match.</summary>
-    public static string? Capture(Match match, int number) => GroupOf(match, number)?.Value;
+    public static string? Capture(string text, Match match, int number) => ValueOf(text, GroupOf(match, number));
 
-    /// <summary>Does the same, with the position.</summary>
+    /// <summary>Returns the part of the string that a group has matched. The group's own value may consist of stand-ins.</summary>
+    public static string? ValueOf(string text, Group? group) => group is null ? null : text.Substring(group.Index, group.Length);
+
+    /// <summary>Returns the position of a capture, or that of the whole match for 0.</summary>
     public static Group? GroupOf(Match match, int number) =>
         number == 0 ? match : match.Groups[$"g{number}"] is { Success: true } group ? group : null;
 
     public bool IsMatch(string text, EvaluationContext context)
     {
         Admit(text, context);
-        return _hasLookaround ? new LookaroundSearch(text, context).StartsOf(_root).Count > 0
-            : (_whole ??= Build(_root, context)).IsMatch(text);
+        return _hasLookaround ? new LookaroundSearch(text, _word, context).StartsOf(_root).Count > 0
+            : (_whole ??= Build(_root, context)).IsMatch(_standIns?.Replace(text) ?? text);
     }
 
     /// <summary>Returns the matches that PostgreSQL finds from the left.</summary>
@@ -65,7 +74,7 @@ internal sealed partial class RegexPattern
         }
 
         Admit(text, context);
-        var search = new LookaroundSearch(text, context);
+        var search = new LookaroundSearch(text, _word, context);
         foreach (var start in search.StartsOf(_root).Order())
         {
             if (start >= first)
@@ -81,14 +90,14 @@ internal sealed partial class RegexPattern
     {
         Admit(text, context);
         _branches ??= BuildBranches(context);
-        var next = new Match?[_branches.Length];
+        var (searched, next) = (_standIns?.Replace(text) ?? text, new Match?[_branches.Length]);
         for (var start = first; start <= text.Length;)
         {
             Match? best = null;
             for (var i = 0; i < next.Length; i++)
             {
                 var match = next[i] = next[i] is { } kept && (!kept.Success || kept.Index >= start)
-                    ? kept : _branches[i].Match(text, start);
+                    ? kept : _branches[i].Match(searched, start);
                 best = match.Success && (best is null || (match.Index, -match.Length).CompareTo((best.Index, -best.Length)) < 0)
                     ? match : best;
             }
@@ -116,13 +125,14 @@ internal sealed partial class RegexPattern
     private static double OptionalSize(RegexNode node) => node is RegexNode.Repeat { Width: null } ? node.Size
         : node.Parts.Sum(OptionalSize) + (node is RegexNode.Group { Width: null, Branches.Count: > 1 } ? 1 : 0);
 
-    private static Regex Build(RegexNode node, EvaluationContext context)
+    private Regex Build(RegexNode node, EvaluationContext context)
     {
         context.SetupBytes += BuildWorkBytes;
         context.Spend(BuildWorkBytes);
         try
         {
-            return new(node.ToPattern(), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
+            var pattern = node.ToPattern(set => _standIns?.ToPattern(set) ?? set.ToPattern());
+            return new(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
         }
         catch (NotSupportedException)
         {

@@ -11,7 +11,7 @@ internal static class RegexPositionFunctions
         Add("regexp_count", [text, text, integer, text], integer, required: 2,
             static (call, pattern, _) => SqlValue.Int64(Matches(call, pattern, startAt: 2).Count()));
         Add("regexp_substr", [text, text, integer, integer, text, integer], text, required: 2,
-            static (call, pattern, _) => SqlValue.Text(Find(call, pattern, captureAt: 5)?.Value));
+            static (call, pattern, _) => SqlValue.Text(RegexPattern.ValueOf(call[0].AsText, Find(call, pattern, captureAt: 5))));
         Add("regexp_instr", [text, text, integer, integer, integer, text, integer], integer, required: 2,
             static (call, pattern, _) => Position(call, pattern));
         Add("regexp_replace", [text, text, text, integer, integer, text], text, required: 4,

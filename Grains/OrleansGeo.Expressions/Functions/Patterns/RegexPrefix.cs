@@ -9,7 +9,7 @@ internal static class RegexPrefix
     private const int PatternCharsMax = 256;
 
     /// <summary>Returns an empty text unless the pattern is valid, and begins with <c>^</c> and with fixed characters.</summary>
-    public static string Of(string pattern)
+    public static string Of(string pattern, Collation? collation)
     {
         if (pattern is not ['^', ..] || pattern.Length > PatternCharsMax)
         {
@@ -18,7 +18,7 @@ internal static class RegexPrefix
 
         try
         {
-            return Flatten(new RegexParser(pattern, default).Parse()).ToArray() is [RegexNode.Anchor, .. var rest]
+            return Flatten(new RegexParser(pattern, default, collation).Parse()).ToArray() is [RegexNode.Anchor, .. var rest]
                 ? string.Concat(rest.Select(FixedCharacter).TakeWhile(static one => one is not null))
                 : "";
         }

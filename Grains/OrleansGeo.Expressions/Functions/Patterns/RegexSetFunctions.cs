@@ -26,7 +26,7 @@ internal static class RegexSetFunctions
     {
         var (pattern, flags) = PatternOf(call, allowsGlobal: true);
         return pattern.Matches(call[0].AsText, call.Context).Take(flags.IsGlobal ? int.MaxValue : 1)
-            .Select(match => PatternFunctions.CapturesOf(match, pattern));
+            .Select(match => PatternFunctions.CapturesOf(call[0].AsText, match, pattern));
     }
 
     // A search cannot yield, so it gets the limit of work of an expression.

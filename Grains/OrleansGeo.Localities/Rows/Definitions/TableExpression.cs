@@ -91,6 +91,8 @@ internal sealed record TableExpression(PlaceKind Kind, string Text, ExpressionTr
     /// <exception cref="SqlException">It has a part that cannot be stored.</exception>
     public TableExpression With(Expression bound, TableSpec? table, bool storesTree)
     {
+        // A node of cluster version 3 refuses the text of such a search.
+        storesTree |= bound.Contains(CollationRules.IsCollatedSearch);
         var (tree, place) = (Encode(bound, table), PlaceIn(table));
         var isReadable = tree is { Links.IsEmpty: true, NeedsSql: false } && Kind != PlaceKind.Condition;
         if (isReadable && TextExpression.TryRead(Text, place) is { HasExactNames: true } read && Encode(read.Bound, table) == tree)

@@ -29,7 +29,7 @@ internal static class TriggerConditions
             NameOfRow = place.NameOfRow,
         };
         var (text, plain) = (printer.Print(bound), bound.RewriteUp(static node => (node as KeywordValue)?.Value ?? node));
-        if (!storesTree && !bound.Contains(static node => node is LinkedCall)
+        if (!storesTree && !bound.Contains(static node => node is LinkedCall || CollationRules.IsCollatedSearch(node))
             && TryRead(text, table) is { } again && printer.Print(again) == printer.Print(plain))
         {
             return trigger with { Condition = text, Tree = null };

@@ -28,12 +28,16 @@ public sealed class AsciiCaseTests
             ok ALTER TABLE t ADD CHECK (s ILIKE 'Äb')
             0A000 ALTER TABLE t ADD name citext
             0A000 SELECT 'ä'::citext
-            0A000 SELECT 'ä' ~ '\w'
+            ok CREATE TABLE words (w text CHECK (w ~ '^\w+$'), other text CHECK (other !~* 'ä')); INSERT INTO words VALUES ('a', 'Ä')
+            23514 INSERT INTO words VALUES ('ä')
             0A000 SELECT lower('Ä' COLLATE "C.utf8")
             """,
             Database);
 
         Assert.Equal("Äb äb äB false true", Query("TABLE v"));
+        Assert.Equal(
+            "false true Ä- -",
+            Query(@"SELECT s ~* 'äb', own ~* 'äb', regexp_replace(s, '\w', '-'), regexp_replace(own, '\w+', '-') FROM t"));
         Assert.Equal("C", Query("SELECT datctype FROM pg_database WHERE datname = current_database()"));
     }
 

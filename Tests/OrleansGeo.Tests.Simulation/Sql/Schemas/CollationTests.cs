@@ -80,11 +80,8 @@ public sealed class CollationTests
             0A000 CREATE UNIQUE INDEX ON t (plain COLLATE ci)
             0A000 CREATE UNIQUE INDEX ON t (k COLLATE "C")
             0A000 CREATE INDEX ON t (plain) WHERE plain COLLATE ci <> 'a'
-            0A000 SELECT name ~* 'a' FROM users
-            0A000 SELECT name ~ '\w' FROM users
-            0A000 CREATE TABLE words (w text COLLATE "C" CHECK (w ~ '^\w+$'))
-            0A000 ALTER TABLE users ADD CHECK (id < 9 OR name ~* 'a')
-            0A000 SELECT name ~ (name || '\w') FROM users
+            0A000 SELECT 'a'::citext ~* name FROM users
+            0A000 CREATE INDEX ON users (id) WHERE name ~ '\w'
             0A000 SELECT pg_char_to_encoding('LATIN1')
             0A000 SELECT 'a' COLLATE "sv-x-icu"
             0A000 CREATE COLLATION other (provider = icu, locale = 'sv')

@@ -325,3 +325,33 @@ SELECT * FROM homes;
 SELECT count(*) FROM pg_collation WHERE collname = 'ci';
 > count: bigint
 > 1
+-- Regular expressions take their classes and cases from the collation of a column, in checks and indexes too.
+CREATE DOMAIN ascii_word AS text CHECK (VALUE COLLATE "C" ~ '^\w*$');
+> CREATE DOMAIN
+CREATE TABLE public.codes (
+  code text COLLATE "und-x-icu" PRIMARY KEY CHECK (code ~ '^\d'), plain text COLLATE "C" CHECK (plain !~* 'é'), word ascii_word,
+  masked text GENERATED ALWAYS AS (regexp_replace(plain, '\w', '*', 'g')) STORED);
+> CREATE TABLE
+CREATE UNIQUE INDEX ON public.codes (regexp_replace(plain, '\W', '', 'g'));
+> CREATE INDEX
+INSERT INTO public.codes VALUES ('0', 'Éa', 'a'), ('٣', 'b', 'b') RETURNING masked;
+> masked: text
+> *
+> É*
+> INSERT 0 2
+INSERT INTO public.codes VALUES ('x', 'c');
+> ERROR 23514
+INSERT INTO public.codes VALUES ('1', 'éc');
+> ERROR 23514
+INSERT INTO public.codes VALUES ('1', 'äb');
+> ERROR 23505
+INSERT INTO public.codes VALUES ('1', 'c', 'é');
+> ERROR 23514
+SELECT code FROM public.codes WHERE code ~ '^[^\D1-9]' ORDER BY code;
+> code: text
+> 0
+> ٣
+SELECT code, plain ~* 'éA', plain COLLATE "default" ~* 'éA' FROM public.codes WHERE plain ~ '\ya' OR code ~ '^\w$' ORDER BY code;
+> code: text | ?column?: boolean | ?column?: boolean
+> 0 | f | t
+> ٣ | f | f
