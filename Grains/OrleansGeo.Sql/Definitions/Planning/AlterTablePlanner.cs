@@ -78,6 +78,13 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             throw SqlException.Unsupported("moving a temporary table or sequence to another schema", steps.Plan.Offset);
         }
 
+        // A type that is stored beside a sequence leaves the stored name free.
+        if (_table.Spec.Kind is RecordKind.Table or RecordKind.View && !SequenceObjects.Is(_table.Spec)
+            && _table.Catalog.RecordOfType(name) is not null)
+        {
+            throw TypeSteps.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, steps.Plan.Offset));
+        }
+
         steps.Alter(new TableAlteration.Rename(name));
         _table.Spec = _table.Spec with { Name = name };
         steps.Alter(new TableAlteration.DropFormerName(former));

@@ -135,3 +135,20 @@ DROP TYPE other.size CASCADE;
 SELECT * FROM boxes;
 > n: bigint
 > 1
+
+-- No table can take the name of a type, also if a sequence had that name first.
+CREATE SEQUENCE shared; CREATE TYPE shared AS ENUM ('a'); DROP SEQUENCE shared; CREATE TYPE single AS ENUM ('a');
+> CREATE SEQUENCE
+> CREATE TYPE
+> DROP SEQUENCE
+> CREATE TYPE
+CREATE TABLE renamed (n int); CREATE SCHEMA apart; CREATE TABLE apart.shared (n int);
+> CREATE TABLE
+> CREATE SCHEMA
+> CREATE TABLE
+ALTER TABLE renamed RENAME TO shared;
+> ERROR 42710
+ALTER TABLE renamed RENAME TO single;
+> ERROR 42710
+ALTER TABLE apart.shared SET SCHEMA public;
+> ERROR 42710
