@@ -50,7 +50,15 @@ internal static class DefinitionTrees
             ? call with { Type = Changed(call.Type), ParameterTypes = [.. call.ParameterTypes.Select(Changed)] }
             : node with { Type = Changed(node.Type) });
 
-        SqlType Changed(SqlType type) => type.Definition is null ? type : change(type);
+        // The row of a table needs no change, because a tree stores no copy of the types of its columns.
+        SqlType Changed(SqlType type) => type switch
+        {
+            { Definition: not null } => change(type),
+            { Element: { Shape: not null } row } => Changed(row).ToArray(),
+            { Shape: { Table: null } row } =>
+                new RecordShape([.. row.Fields.Select(one => one with { Type = Changed(one.Type) })]).ToType(),
+            _ => type,
+        };
     }
 
     /// <summary>Returns a tree whose calls have other links.</summary>

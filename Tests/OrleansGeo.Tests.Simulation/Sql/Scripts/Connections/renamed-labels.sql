@@ -200,3 +200,20 @@ SELECT entry, count(*) FROM log GROUP BY 1 ORDER BY 1;
 SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE tgname = 'of_enum';
 > pg_get_triggerdef: text
 > CREATE TRIGGER of_enum AFTER INSERT OR UPDATE ON public.felt FOR EACH ROW WHEN ((new.m = 'fine'::mood)) EXECUTE FUNCTION note()
+
+-- Rows that have a field of the enum or of a domain on it.
+CREATE TYPE size AS ENUM ('small', 'large'); CREATE DOMAIN fit AS size;
+> CREATE TYPE
+> CREATE DOMAIN
+CREATE TABLE boxes (word text CHECK (ROW(word::fit, 1)::text <> ''), made text DEFAULT ARRAY[ROW(ROW('small'::size), 1)]::text);
+> CREATE TABLE
+START TRANSACTION; ALTER TYPE size RENAME VALUE 'small' TO 'tiny'; ALTER TYPE size ADD VALUE 'huge'; COMMIT;
+> START TRANSACTION
+> ALTER TYPE
+> ALTER TYPE
+> COMMIT
+INSERT INTO boxes (word) VALUES ('tiny'), ('huge') RETURNING *;
+> word: text | made: text
+> huge | {"(\"(tiny)\",1)"}
+> tiny | {"(\"(tiny)\",1)"}
+> INSERT 0 2
