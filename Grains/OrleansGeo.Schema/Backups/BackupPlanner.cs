@@ -42,7 +42,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables)), identity => byIdentity[identity].FirstOrDefault());
         long[] objects = [.. tables.Where(static one => one.Spec.Kind != RecordKind.Table).Select(static one => one.Id)];
         var header = new BackupHeader(
-            BackupHeader.FormatOf(tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId,
+            BackupHeader.FormatOf(schema.Database.Spec, tables), name, BackupNames.IdOf(schema.At, id), core.View.ClusterId,
             source.Database, schema.At, [], [], schedule, Instance: core.View.InstanceId);
         ImmutableArray<ExportedPart> parts =
             [.. tables.Where(static one => one.Spec.Kind == RecordKind.Table).SelectMany(one => PartsOf(one, database.Spec, spec, header))];

@@ -31,9 +31,10 @@ internal sealed record BackupHeader(
     [JsonIgnore]
     public string Folder => $"{Name}/{Id}";
 
-    /// <summary>Returns the format of a new backup of some tables.</summary>
-    public static int FormatOf(IEnumerable<TableDescriptor> tables) =>
-        tables.Any(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null) ? WithFourthVersion : DefaultFormat;
+    /// <summary>Returns the format of a new backup of some tables of a database.</summary>
+    public static int FormatOf(DatabaseSpec database, IEnumerable<TableDescriptor> tables) =>
+        DescriptorCodec.VersionOf(database) >= (byte)ClusterVersion.Fourth
+        || tables.Any(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null) ? WithFourthVersion : DefaultFormat;
 
     /// <summary>True if another cluster, or another installation of this one, has certainly written the backup.</summary>
     public bool IsForeign(SystemView view) => Cluster != view.ClusterId || (Instance is not null && Instance != view.InstanceId);

@@ -1,6 +1,7 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
@@ -246,6 +247,7 @@ public sealed class DefinedTypeTests
             ok ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'; ALTER TYPE mood RENAME TO feeling; INSERT INTO t (id) VALUES (1)
             55000 COMMENT ON CONSTRAINT good_check ON DOMAIN good IS 'new'
             55000 COMMENT ON DATABASE {SqlHost.Database} IS 'new'
+            25001 COMMENT ON DATABASE {SqlHost.Database} IS 'new'; CREATE TABLE beside (id int)
             """);
         Assert.All(Host.Cluster.View.Tables.Values, static one => Assert.InRange(DescriptorCodec.VersionOf(one.Info), 1, 3));
         Assert.Equal("11 fine fineok", Host.Define("SELECT *, f() FROM t").Text());
@@ -287,6 +289,7 @@ public sealed class DefinedTypeTests
     {
         Fill();
         Host.Expect("ok CREATE DOMAIN good AS mood CHECK (VALUE > 'sad'::mood); ALTER TABLE people ADD g good");
+        Host.Expect("ok CREATE TABLE notes (word text CHECK (ROW(word::mood, 1)::text <> ''))");
         Host.Expect($"ok COMMENT ON DATABASE {SqlHost.Database} IS 'saved'");
         Story.Cluster.BackUp(BackupStory.Spec("full"));
         Host.Expect("ok ALTER TYPE mood ADD VALUE 'wild'");
@@ -303,9 +306,22 @@ public sealed class DefinedTypeTests
             ok ALTER TYPE mood ADD VALUE 'calm'
             ok UPDATE people SET g = 'calm' WHERE m = 'ok'::mood
             23514 UPDATE people SET g = 'sad'
+            ok INSERT INTO notes VALUES ('calm')
             2BP01 DROP DOMAIN positive
             """,
             "other");
+    }
+
+    [Long]
+    [Fact]
+    public void A_backup_has_the_newer_format_if_its_database_has_a_comment()
+    {
+        Host.Expect($"ok COMMENT ON DATABASE {SqlHost.Database} IS 'saved'");
+
+        Story.Cluster.BackUp(BackupStory.Spec("full"));
+
+        var header = Story.Cluster.Main.Files.Single(static file => file.Key.EndsWith("backup.json", StringComparison.Ordinal));
+        Assert.Equal(BackupHeader.WithFourthVersion, BackupJson.Parse<BackupHeader>(header.Value).Format);
     }
 
     [Long]
