@@ -39,7 +39,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         _operations = new(_core, _rows, catalog, own, _handlers);
         _cluster = new(_core, _rows, catalog, _operations, _handlers);
         (_rowUse, _running) = (new(_core), new(_core.Memory));
-        new SqlServices(_core, _rows, own, () => Log).AddTo(_handlers);
+        new SessionServices(_core, _rows, own, () => Log).AddTo(_handlers);
     }
 
     /// <summary>Receives changes and slow requests, or null.</summary>
@@ -225,7 +225,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         if (Log is { } log && result.Meta.ElapsedMs >= log.SlowMs)
         {
             var entry = scope.Whole.Statistics.Describe(operation, outcome, result.Meta, scope.Options, scope.Whole.Host.System);
-            var slow = SqlServices.WithApplication(entry, result.Value);
+            var slow = SessionServices.WithApplication(entry, result.Value);
             log.Slow(slow);
             _cluster.SlowRequests.Add(slow);
         }

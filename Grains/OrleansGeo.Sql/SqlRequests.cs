@@ -127,7 +127,7 @@ internal sealed class SqlRequests(SqlServices sql)
             {
                 // After a change, a passed deadline would become an unknown outcome, and clients would repeat the request.
                 var error = scope.Whole.IsCancelled ? SessionErrors.OfCancelled(done.Error) : done.Error;
-                error = parts.Length > 1 ? SqlErrors.AmongParts(error, part) : error;
+                error = parts.Length > 1 ? SqlErrors.AmongParts(error, part.First, part.Statements.Length) : error;
                 return done with { Error = SqlErrors.After(completed, SqlErrors.InText(error, request.Sql.Text, part.Offset)) };
             }
 

@@ -4,13 +4,12 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The parts of SQL in one gateway, which requests and connections share.</summary>
-internal sealed class SqlServices
+/// <summary>The parts of one gateway that run statements.</summary>
+internal class SqlServices
 {
     private readonly IGeoStore _gateway;
     private readonly Func<IRequestLog?> _log;
     private readonly DefinitionRunner _definitions;
-    private readonly ProcessIds _pids;
 
     /// <summary>Creates the parts.</summary>
     /// <param name="core">The services of the gateway.</param>
@@ -25,12 +24,9 @@ internal sealed class SqlServices
         Preparer = new(core, Planning, Scripts, Samples, rows.Catalog, rows.FixedReads);
         (_definitions, Discards, Streams) = (new(this), new(core), new(this));
         (Records, Blocks, TableLocks) = (new(core, rows), new(this), new(core));
-        _pids = new(core);
-        (Connections, Truncations) = (new(core, _pids), new(log));
-        (RecentCommits, Drafts, Descriptions, Snapshots) = (new(core), new(core, rows), new(this), new(core));
+        (TemporaryStores, Truncations) = (new(core), new(log));
+        (RecentCommits, Drafts, Snapshots) = (new(core), new(core, rows), new(core));
         Statements = new(core.Host.Self.Region);
-        core.DatabaseUse.AddHolder(Connections.AreAnyIn);
-        Temporary = new(core, Connections);
         core.BeginTriggers = (scope, transaction) => new WriteTriggers(this, scope, transaction);
     }
 
@@ -56,9 +52,7 @@ internal sealed class SqlServices
 
     public SnapshotTimestamps Snapshots { get; }
 
-    public OpenConnections Connections { get; }
-
-    public TemporarySessions Temporary { get; }
+    public TemporaryStores TemporaryStores { get; }
 
     public TruncateAudit Truncations { get; }
 
@@ -70,36 +64,7 @@ internal sealed class SqlServices
 
     public DraftServices Drafts { get; }
 
-    public Descriptions Descriptions { get; }
-
     public StatementStatistics Statements { get; }
-
-    /// <summary>Returns a slow request with the application of its connection, if its answer is that of a batch.</summary>
-    public static SlowRequest WithApplication(SlowRequest slow, object? answer) =>
-        slow.Statement is { } statement && answer is SqlBatchAnswer batch
-        && new SessionState(batch.Session)["application_name"] is [_, ..] name
-            ? slow with { Statement = statement with { Application = NameLength.Truncate(name) } }
-            : slow;
-
-    public void AddTo(RequestHandlers handlers)
-    {
-        new StatisticsRequests(Core, Rows.Catalog, Statements).AddTo(handlers);
-        handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
-        handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", Connections.CancelAsync);
-        SessionQueries.AddTo(handlers, Core, Connections, _pids);
-        var (resets, lookups) = (new PoolResets(this), new LookupBatches(this));
-        handlers.AddPooled("sql-batch", (RequestState scope, ExecuteSqlBatch request) => request.Batch switch
-        {
-            { Session.Link: null } => new(scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(SqlSessionLink.Missing))),
-            { IsReset: true } => resets.RunAsync(scope, request),
-            _ when lookups.Take(scope, request) is { } lookup => lookups.RunAsync(scope, request, lookup),
-            _ => new BatchRun(this, scope, request).RunAsync(),
-        });
-        handlers.Add<FetchSqlRows, SqlResult>("sql-fetch", Streams.FetchAsync);
-        handlers.Add<StepSqlBlock, SqlStepAnswer>("sql-step", Blocks.AnswerAsync);
-        handlers.Add<StepSqlBlockWithReads, SqlStepAnswer>("sql-step", Blocks.AnswerWithReadsAsync);
-        handlers.Add<DescribeSql, SqlDescription>("sql-describe", Descriptions.DescribeAsync);
-    }
 
     /// <summary>
     /// Executes a statement about the catalog with the rights of its caller. See <see cref="DefinitionRunner.RunAsync"/>.

@@ -18,18 +18,17 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
 
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(50);
 
-    private readonly PartRun _run = live.Run;
-    private readonly SessionQueries _queries = new(live.Run.Core, live.Nodes);
+    private readonly SessionQueries _queries = new(live.Core, live.Nodes);
     private ILookup<int, ClusterSession>? _listed;
     private SessionReport? _own;
 
     /// <summary>The source of the system tables and of pg_blocking_pids.</summary>
     public static Task<ClusterSessions> ListAsync(LiveReads live) =>
-        new SessionQueries(live.Run.Core, live.Nodes).ListAsync(database => Has(live.Run, RightLevel.Read, database));
+        new SessionQueries(live.Core, live.Nodes).ListAsync(database => Has(live, RightLevel.Read, database));
 
     public async Task<SqlValue> OwnPidAsync()
     {
-        var origin = _run.Scope.Whole.Origin;
+        var origin = live.Scope.Whole.Origin;
         if (origin.IsConnection)
         {
             return SqlValue.Int64(origin.Pid);
@@ -57,7 +56,7 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
         }
 
         session ??= await _queries.FindAsync(pid);
-        if (session is not null && Has(_run, RightLevel.Read, session.Database) && await SignalAsync(session, terminates))
+        if (session is not null && Has(live, RightLevel.Read, session.Database) && await SignalAsync(session, terminates))
         {
             return SqlValue.Boolean(timeoutMs == 0 || await AwaitEndAsync(session, timeoutMs));
         }
@@ -67,8 +66,8 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
         return SqlValue.Boolean(false);
     }
 
-    private static bool Has(PartRun run, RightLevel level, string database) =>
-        run.Request.Whole.Sql.Rights.Include(run.Request.Whole.Database, new(level, database));
+    private static bool Has(LiveReads live, RightLevel level, string database) =>
+        live.Request.Sql.Rights.Include(live.Request.Database, new(level, database));
 
     private async Task<ClusterSession?> FindListedAsync(int pid) =>
         (_listed ??= (await live.ReadAsync(ListAsync)).Sessions.ToLookup(static one => one.Report.Pid))[pid].FirstOrDefault();
@@ -76,8 +75,8 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
     private async Task<bool> SignalAsync(SessionReport session, bool terminates)
     {
         var (source, name) = (await FindSourceAsync(), new EndSession(session.Database, session.Pid, terminates).Audited!.Value);
-        var isOwn = session.Origin == _run.Scope.Whole.Origin.Session || (session.Key is { } key && key == source?.Key);
-        if (!isOwn && !Has(_run, RightLevel.Admin, session.Database) && !PlantedBug.Is(BugEndsWithoutRight))
+        var isOwn = session.Origin == live.Scope.Whole.Origin.Session || (session.Key is { } key && key == source?.Key);
+        if (!isOwn && !Has(live, RightLevel.Admin, session.Database) && !PlantedBug.Is(BugEndsWithoutRight))
         {
             Audit(StoreRight.RefusalCode);
             throw new SqlException(
@@ -89,36 +88,36 @@ internal sealed class SessionCalls(LiveReads live, Action<string> warn)
         Audit(existed switch { true => ChangeEntry.Ok, false => "session-not-found", null => RequestState.UnknownOutcome.Code });
         return existed == true;
 
-        void Audit(string outcome) => _run.Core.Log?.Changed(new(name.Operation, name.Target, outcome, source));
+        void Audit(string outcome) => live.Core.Log?.Changed(new(name.Operation, name.Target, outcome, source));
     }
 
     // The statement may run on another node than its session, and only that one knows the client.
     private async Task<RequestSource?> FindSourceAsync()
     {
-        if (WorkOrigin.NodeOf(_run.Scope.Whole.Origin.Pid) == _run.Core.Host.Self.Id.Value)
+        if (WorkOrigin.NodeOf(live.Scope.Whole.Origin.Pid) == live.Core.Host.Self.Id.Value)
         {
-            return _run.Scope.Options.Source;
+            return live.Scope.Options.Source;
         }
 
         var own = await FindOwnAsync();
         return new(own.Key, own.Address is null ? null : IPAddress.Parse(own.Address), null, null);
     }
 
-    private async Task<SessionReport> FindOwnAsync() => _own ??= await _queries.FindAsync(_run.Scope.Whole.Origin)
+    private async Task<SessionReport> FindOwnAsync() => _own ??= await _queries.FindAsync(live.Scope.Whole.Origin)
         ?? throw new StoreFailedException(GatewayServices.Deadline("the node of this session did not answer in time"));
 
     private async Task<bool> AwaitEndAsync(SessionReport session, long timeoutMs)
     {
-        var (time, began) = (_run.Core.Host.Time, _run.Core.Host.Time.GetTimestamp());
+        var (time, began) = (live.Core.Host.Time, live.Core.Host.Time.GetTimestamp());
         while (await _queries.FindAsync(session.Origin) is not null || _queries.MissingNodeOf(session.Pid) is not null)
         {
-            if (_run.Scope.IsOver || time.GetElapsedTime(began).TotalMilliseconds >= timeoutMs)
+            if (live.Scope.IsOver || time.GetElapsedTime(began).TotalMilliseconds >= timeoutMs)
             {
                 warn($"backend with PID {session.Pid} did not terminate within {timeoutMs} milliseconds");
                 return false;
             }
 
-            await _run.Core.PauseAsync(_run.Scope, s_poll);
+            await live.Core.PauseAsync(live.Scope, s_poll);
         }
 
         return true;

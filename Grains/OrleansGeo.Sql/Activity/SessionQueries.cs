@@ -7,14 +7,9 @@ namespace OrleansGeo.Sql;
 /// <summary>Finds and ends the sessions of all nodes, for one request. Its callers check the rights.</summary>
 internal sealed class SessionQueries(GatewayServices core, NodePoll nodes)
 {
-    /// <summary>Adds the handlers of all requests about sessions.</summary>
-    public static void AddTo(RequestHandlers handlers, GatewayServices core, OpenConnections connections, ProcessIds pids)
+    /// <summary>Adds the handlers of the requests of clients about sessions.</summary>
+    public static void AddTo(RequestHandlers handlers, GatewayServices core)
     {
-        var signals = new SessionSignals(core, connections);
-        core.Advisory.EndConnection = signals.End;
-        handlers.Add<GetNodeSessions, NodeSessions>("node-sessions", new LocalSessions(core, connections, pids).ReportAsync);
-        handlers.AddLocal<SignalSession, SqlCancelAnswer>("signal-session", signals.Signal);
-        handlers.AddLocal<CancelRequests, SqlCancelAnswer>("cancel-requests", signals.Cancel);
         handlers.Add("sessions", async (RequestState scope, ListSessions request) =>
             scope.Ok(await new SessionQueries(core, new(core, scope)).ListAsync(database => (request.Database ?? database) == database)));
         handlers.Add("end-session", (RequestState scope, EndSession request) =>

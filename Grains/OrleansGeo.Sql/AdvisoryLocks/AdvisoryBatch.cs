@@ -29,7 +29,7 @@ internal sealed class AdvisoryBatch(SqlServices sql, RequestState scope, Execute
     public async ValueTask BeforeAsync(SessionAction action)
     {
         await FollowAsync();
-        StepErrors.Require(action is SessionAction.Parse or SessionAction.Define && !_link.IsClosing ? Ending : null);
+        SqlErrors.ThrowIf(action is SessionAction.Parse or SessionAction.Define && !_link.IsClosing ? Ending : null);
     }
 
     /// <summary>Call it after the last action.</summary>

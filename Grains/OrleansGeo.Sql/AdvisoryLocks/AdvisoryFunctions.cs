@@ -38,7 +38,7 @@ internal sealed class AdvisoryFunctions(PartRun run, GatewayCalls calls)
     private async Task<bool> LockAsync(AdvisoryFunction function, AdvisoryId id)
     {
         var request = run.Request;
-        StepErrors.Require(CallerStore.RefusalOfWrites(request.Whole));
+        SqlErrors.ThrowIf(CallerStore.RefusalOfWrites(request.Whole));
         if (request.Advisory is not { } client)
         {
             throw StatementRestart.For(StatementNeeds.TakesLocks, AdvisoryErrors.Unannounced);

@@ -103,5 +103,5 @@ internal static class BlockCommit
 
     private static GeoError ErrorOf(GeoError error) => error.Kind == GeoErrorKind.OutcomeUnknown ? BlockErrors.CommitUnknown
         : GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged
-        : SqlErrors.OfRefusal(error);
+        : RowErrors.OfRefusal(error);
 }

@@ -45,7 +45,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
             notices = await _run.RunAsync(request.Scope, Plan);
         }
 
-        StepErrors.Require(isAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
+        SqlErrors.ThrowIf(isAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
         return new([], []) { Command = statement.Command, Notices = [.. notices] };
 
         // Only a change of temporary objects may rely on the catalog that this node happens to have.
@@ -85,7 +85,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
     // The node of the connection has checked most of this, but any client can send a step.
     private async Task CheckAsync(DefinitionStatement statement)
     {
-        if (!DefinitionRunner.IsTransactional(statement))
+        if (!DdlRules.IsTransactional(statement))
         {
             throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Command} cannot be a step of this transaction");
         }
@@ -93,7 +93,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         // Only the plan shows whether a caller that may write rows changes just its temporary tables.
         var mayBeAllowed = statement is not DatabaseStatement && request.Whole.Sql.Connection is not null
             && CallerStore.RefusalOfWrites(request.Whole) is null;
-        StepErrors.Require(mayBeAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
+        SqlErrors.ThrowIf(mayBeAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
         if (request.Part.IsReadOnly || block.State.Nearby is not null)
         {
             throw request.Part.IsReadOnly ? SqlErrors.ReadOnly(statement.Offset) : SessionSettings.NotOptimistic(statement.Command);

@@ -205,7 +205,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     {
         if (Queries?.ReadAt is { } seen && seen > (block.State.ReadAt ?? HlcTimestamp.Zero))
         {
-            StepErrors.Require(await Reads.MoveTimestampAsync(scope, block.State, seen));
+            SqlErrors.ThrowIf(await Reads.MoveTimestampAsync(scope, block.State, seen));
         }
     }
 
@@ -254,7 +254,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         {
             scope.Schema.UseTablesOf(block.State);
             var at = HlcTimestamp.Later(timestamp.At, block.State.ReadAt ?? HlcTimestamp.Zero);
-            StepErrors.Require(await Reads.MoveTimestampAsync(scope, block.State, at));
+            SqlErrors.ThrowIf(await Reads.MoveTimestampAsync(scope, block.State, at));
             block.State.FirstReads.Pinned = _pinned = [];
             _timestamp = timestamp;
         }

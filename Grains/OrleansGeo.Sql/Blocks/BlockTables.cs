@@ -24,7 +24,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     public static async Task<TableDescriptor[]> FindAsync(
         GatewayServices core, RequestState scope, ExecuteSql request, SessionStatement.LockTable statement)
     {
-        StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, request.Database));
+        SqlErrors.ThrowIf(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, request.Database));
         return [.. TablesOf(statement, StoreCatalog.OfNames(scope.View, request.Database, request.Sql.Connection))];
     }
 
@@ -57,7 +57,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
 
         if (_wait.FindClosedTo(scope, block.State, plan.Tables, writes: plan.FirstWritten is not null) is { } closed)
         {
-            StepErrors.Require(await _wait.AwaitOpenAsync(scope, [closed.Id]));
+            SqlErrors.ThrowIf(await _wait.AwaitOpenAsync(scope, [closed.Id]));
             return false;
         }
 
@@ -69,7 +69,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     {
         scope.Schema.UseTablesOf(block.State);
         var newest = plan.Tables.MaxBy(static table => table.FilledAt)!;
-        StepErrors.Require(await sql.Drafts.Reads.ReachAsync(scope, block.State, newest));
+        SqlErrors.ThrowIf(await sql.Drafts.Reads.ReachAsync(scope, block.State, newest));
     }
 
     /// <summary>Executes LOCK TABLE in the mode ACCESS SHARE. The block then uses the tables, as it does after a query.</summary>
@@ -79,7 +79,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         var tables = await FindAsync(_core, scope, request.Whole, statement);
         while (wait.FindClosedTo(scope, block.State, tables, writes: false) is { } closed)
         {
-            StepErrors.Require(await wait.AwaitOpenAsync(scope, [closed.Id]));
+            SqlErrors.ThrowIf(await wait.AwaitOpenAsync(scope, [closed.Id]));
             tables = await FindAsync(_core, scope, request.Whole, statement);
         }
 
@@ -101,7 +101,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     public async Task<SqlResult> LockAsync(PartRequest request, SessionStatement.LockTable statement)
     {
         // The node of the connection has checked this, but any client can send a step.
-        StepErrors.Require(CallerStore.RefusalOfWrites(request.Whole));
+        SqlErrors.ThrowIf(CallerStore.RefusalOfWrites(request.Whole));
         if (block.State.Nearby is not null)
         {
             throw new SqlException(SqlStates.ProtocolViolation, $"{statement.Tag} cannot be a step of this transaction");
@@ -115,7 +115,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
 
     /// <summary>Waits until the tables that the block uses are open, after a range has refused one of them.</summary>
     public async Task AwaitOpenAsync() =>
-        StepErrors.Require(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
+        SqlErrors.ThrowIf(await _wait.AwaitOpenAsync(scope, [.. block.State.Tables.All.Select(static table => table.Id)]));
 
     private static IEnumerable<TableDescriptor> TablesOf(SessionStatement.LockTable statement, StoreCatalog catalog) =>
         statement.Tables.SelectMany(name => TablesOf(TableResolution.InSchema(name, catalog), catalog)).DistinctBy(static one => one.Id);
@@ -123,7 +123,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
     // The commit checks what foreign keys read of other tables, so these need not be closed yet. But new ones need their ranges.
     private async Task<bool> AdmitToDraftAsync(PartPlan plan, CatalogDraft draft)
     {
-        StepErrors.Require(draft.FindLoss());
+        SqlErrors.ThrowIf(draft.FindLoss());
         if (plan.FirstWritten is not null && DraftRun.WithDroppedKeys(draft).Any() && !PlantedBug.Is(DraftRun.BugKeepsDroppedKey))
         {
             await new DraftRun(sql, draft).RemoveDroppedKeysAsync(scope);
@@ -148,7 +148,7 @@ internal sealed class BlockTables(SqlServices sql, OpenBlock block, RequestState
         scope.Schema.UseTablesOf(block.State);
         if (own.Length > 0 || followsKeys)
         {
-            StepErrors.Require(await sql.Drafts.MoveTimestampAsync(scope, draft, draft.SettledAt));
+            SqlErrors.ThrowIf(await sql.Drafts.MoveTimestampAsync(scope, draft, draft.SettledAt));
         }
 
         return true;

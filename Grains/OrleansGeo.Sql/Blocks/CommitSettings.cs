@@ -7,9 +7,9 @@ namespace OrleansGeo.Sql;
 internal static class CommitSettings
 {
     /// <summary>Returns the statements of such a step.</summary>
-    public static ImmutableArray<SqlText> StatementsOf(SessionState state) =>
-        SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout) is not null
-            ? [new("", []) { Connection = new(state.Session.User, state.Changed, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []) }]
+    public static ImmutableArray<SqlText> StatementsOf(string user, ImmutableSortedDictionary<string, string> settings) =>
+        SessionSettings.DurationOf(settings, SessionSettings.LockTimeout) is not null
+            ? [new("", []) { Connection = new(user, settings, NowUnixMs: 0, ParameterTypes: [], BinaryColumns: []) }]
             : [];
 
     /// <summary>Gives a block the lock timeout of such a step. Returns the step without the statement for that.</summary>

@@ -40,7 +40,7 @@ internal sealed class NewKeys(OpenReads reads, TransactionState state, Transacti
         foreach (var keys in all.Select(static one => one.Stored).Distinct().Order().Chunk(GeoLimits.TransactionReadsMax))
         {
             var (found, error) = await reads.ReadStoredAsync(scope, queries, keys);
-            StepErrors.Require(error);
+            SqlErrors.ThrowIf(error);
             if (Array.Exists(keys, key => found![key].Value is not null && !queries.Reads.NoteExpiry(found[key])))
             {
                 return true;

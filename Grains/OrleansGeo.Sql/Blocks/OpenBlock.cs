@@ -98,7 +98,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         var core = sql.Core;
         if (!HasCurrentCatalog && !(mayBeTemporary && Temporary is not null))
         {
-            StepErrors.Require(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
+            SqlErrors.ThrowIf(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
             HasCurrentCatalog = true;
         }
 
@@ -157,7 +157,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Applies the settings of a statement. The first statement chooses the isolation.</summary>
     public void TakeSettings(ImmutableSortedDictionary<string, string> settings)
     {
-        (Settings, Temporary) = (settings, Temporary ?? sql.Temporary.Find(settings));
+        (Settings, Temporary) = (settings, Temporary ?? sql.TemporaryStores.Find(settings));
         Draft?.Temporary = Temporary;
         if (IsEmpty && SessionSettings.IsSnapshotIsolation(Settings))
         {

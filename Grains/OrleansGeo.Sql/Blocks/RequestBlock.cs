@@ -165,7 +165,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
         }
 
         var receipts = sql.Drafts.Receipts;
-        StepErrors.Require(await receipts.AwaitFreeAsync(request.Scope.Fork(), _receipt));
+        SqlErrors.ThrowIf(await receipts.AwaitFreeAsync(request.Scope.Fork(), _receipt));
         var scope = whole.Fork(s_commitTimeout);
         var known = await FindAsync(scope, _receipt);
         if (known is null)
@@ -177,7 +177,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
             }
 
             var draft = await open.Block.DraftAsync(scope);
-            StepErrors.Require(await receipts.ClaimAsync(scope, new(_core, sql.Drafts, draft), draft, _receipt));
+            SqlErrors.ThrowIf(await receipts.ClaimAsync(scope, new(_core, sql.Drafts, draft), draft, _receipt));
             known = await FindAsync(scope, _receipt);
         }
 
@@ -186,7 +186,7 @@ internal sealed class RequestBlock(SqlServices sql, PartRequest request)
     }
 
     private void Register(Entry open) =>
-        StepErrors.Require(_core.Transactions.TryAdd(request.Scope, open, request.Whole.Sql.CallerOpenMax));
+        SqlErrors.ThrowIf(_core.Transactions.TryAdd(request.Scope, open, request.Whole.Sql.CallerOpenMax));
 
     private async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, Entry open)
     {

@@ -41,7 +41,7 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
             var cursors = (OpenCursors)(link.Cursors ??= new OpenCursors());
             var settings = new CursorSettings(last.Subject, state.Changed);
             var cursor = new OpenCursor(facts, last.Columns, pages) { Settings = settings, Savepoints = state.Block.Savepoints.Length };
-            StepErrors.Require(link.KeptMemory?.Grow(cursor.Bytes));
+            SqlErrors.ThrowIf(link.KeptMemory?.Grow(cursor.Bytes));
             cursors.Add(cursor);
             cursors.UsedBlockAt = sql.Core.Host.Time.GetTimestamp();
             return query with { Results = [new([], []) { Command = CursorSyntax.Tag, Warnings = last.Warnings }] };
@@ -66,7 +66,7 @@ internal sealed class CursorDeclaration(SqlServices sql, ExecuteSqlBatch request
                     return piece;
                 }
 
-                StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : null);
+                SqlErrors.ThrowIf(scope.IsOver ? SqlErrors.OutOfTime : null);
                 var rest = new FetchSqlRows(request.Database, piece.Encoded!.Rest, Ends: false);
                 var next = await sql.Streams.FetchAsync(scope.Fork(s_pieceTimeout), rest);
                 piece = next.Value ?? throw new StoreFailedException(next.Error!);

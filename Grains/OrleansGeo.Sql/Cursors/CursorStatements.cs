@@ -60,7 +60,7 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
         if (state.Block is { Transaction: not null, HasDroppedKeys: false }
             && time.GetElapsedTime(cursors.UsedBlockAt) >= s_blockUseInterval)
         {
-            StepErrors.Require((await dispatcher.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
+            SqlErrors.ThrowIf((await dispatcher.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
             cursors.UsedBlockAt = time.GetTimestamp();
         }
     }
@@ -78,12 +78,12 @@ internal sealed class CursorStatements(SqlServices sql, ExecuteSqlBatch request,
                     throw RequestRun.ResultTooLarge();
                 }
 
-                var first = await sql.Streams.BeginAsync(scope, request.Database, timeout, rows);
+                var first = await sql.Streams.BeginAsync(scope, request.Database, timeout, rows, rows.Complete);
                 return first.Value ?? throw new StoreFailedException(first.Error!);
             }
 
             bytes += await sql.Core.Host.ScanBesideAsync(rows.Advance);
-            StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : memory.Set(bytes));
+            SqlErrors.ThrowIf(scope.IsOver ? SqlErrors.OutOfTime : memory.Set(bytes));
         }
 
         rows.Complete();

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// <summary>A row of pg_cursors.</summary>
 internal sealed record CursorFacts(CursorSyntax Syntax, string Statement, long CreatedUnixMs);
 
-/// <summary>The view pg_cursors. A query may run on another node than its connection, so the rows are <see cref="SessionFacts"/>.</summary>
+/// <summary>The view pg_cursors. A query may run on another node than its connection, so the rows are facts of the session.</summary>
 internal static class CursorTable
 {
     public const string Setting = "geo.cursors";
@@ -23,10 +23,10 @@ internal static class CursorTable
             .With("creation_time", static one => one.CreatedUnixMs * 1_000)
             .OfSession(static context => context.Session?.SettingOf(Setting) is { } rows ? Decode(rows) : []);
 
-    public static string Encode(OpenCursors? cursors)
+    public static string Encode(IEnumerable<CursorFacts> cursors)
     {
         var writer = new CodecWriter();
-        foreach (var (syntax, statement, createdUnixMs) in cursors?.All.Select(static cursor => cursor.Facts) ?? [])
+        foreach (var (syntax, statement, createdUnixMs) in cursors)
         {
             writer.WriteString(syntax.Name);
             writer.WriteBool(syntax.IsHoldable);

@@ -38,7 +38,7 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
     {
         if (++_calls % CallsBetweenChecks == 0)
         {
-            StepErrors.Require(await site.Thread.OnGatewayAsync(() => Task.FromResult(site.Obstacle())));
+            SqlErrors.ThrowIf(await site.Thread.OnGatewayAsync(() => Task.FromResult(site.Obstacle())));
         }
 
         if (call is FunctionCall function)
@@ -101,7 +101,7 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
         var (table, column) = DefinitionLinker.SequenceOf(link, _catalog);
         await site.Thread.OnGatewayAsync(async () =>
         {
-            StepErrors.Require(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, StoreCatalog.InfoOf(table)));
+            SqlErrors.ThrowIf(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, StoreCatalog.InfoOf(table)));
             var sequences = new StatementSequences(run, transaction);
             return await sequences.SetAsync(StoreCatalog.InfoOf(table), column, value.AsInt64, isCalled.IsTrue);
         });
@@ -115,7 +115,7 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
 
     private async Task<long[]> TakeAsync(TableDescriptor sequence, int column)
     {
-        StepErrors.Require(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, sequence));
+        SqlErrors.ThrowIf(await run.Sql.Drafts.Reads.ReachAsync(run.Scope, transaction.State, sequence));
         return await new StatementSequences(run, transaction).NextAsync(sequence, column, rows);
     }
 }

@@ -22,17 +22,6 @@ internal sealed class DefinitionRunner(SqlServices sql)
     /// <summary>The longest time of one statement, which may build a large index.</summary>
     public static TimeSpan TimeMax { get; } = TimeSpan.FromHours(12);
 
-    /// <summary>
-    /// True if a change can be a step of a transaction. Creating and dropping a database cannot, and neither can a change of its regions,
-    /// because no rollback undoes the move of data. For a table, <see cref="DraftPlacement"/> decides.
-    /// </summary>
-    public static bool IsTransactional(DefinitionStatement statement) =>
-        statement is (not DatabaseStatement) or AlterDatabaseStatement { Action: DatabaseAction.SetDefault or DatabaseAction.SetComment };
-
-    /// <summary>True if a statement changes the locality or the goal of a table.</summary>
-    public static bool MovesTable(DefinitionStatement statement) =>
-        statement is MoveTablesStatement || (statement is AlterTableStatement alter && alter.Actions.Any(LocalityPlanner.IsPlacement));
-
     /// <summary>Returns the state for a statement that continues when its request has ended.</summary>
     public static RequestState BeyondRequest(GatewayServices core, RequestState scope)
     {
@@ -85,7 +74,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
             return await new CatalogQueries(core, sql.Samples, request).RunAsync(statement) with { Command = statement.Command };
         }
 
-        StepErrors.Require(RefusalOf(request, statement));
+        SqlErrors.ThrowIf(RefusalOf(request, statement));
         var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement));
         TemporarySchema.CheckKept(request.Scope, request.Database, statement is DatabaseStatement ? null : request.Connection);
         var user = request.Scope.Options.SignedIn ?? request.Connection?.User;
@@ -97,7 +86,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         {
             // The other transaction may give the name to another table, so the statement is planned again.
             var wait = new TableWait(core, holder: null) { Timeout = request.LockTimeout };
-            StepErrors.Require(await wait.AwaitEndAsync(request.Scope, held));
+            SqlErrors.ThrowIf(await wait.AwaitEndAsync(request.Scope, held));
             return await RunAsync(request, statement);
         }
 

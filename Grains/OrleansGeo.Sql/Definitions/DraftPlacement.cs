@@ -41,7 +41,7 @@ internal static class DraftPlacement
         var unusedId = 0L;
         if (TableLocalityChanges.Check(table, move, database, ref unusedId, out var moved) is { } refusal)
         {
-            throw StepErrors.Of(refusal, offset);
+            throw DdlErrors.Of(refusal, offset);
         }
 
         var spec = TableLocalityChanges.HideAddedColumn(table, moved).Spec;

@@ -57,7 +57,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         while (true)
         {
             // The view of the draft would hide the other table, and with it its foreign keys.
-            StepErrors.Require(draft.FindLoss() ?? DraftPublication.FindTakenName(_core.View, draft.Transaction.Definitions));
+            SqlErrors.ThrowIf(draft.FindLoss() ?? DraftPublication.FindTakenName(_core.View, draft.Transaction.Definitions));
             var view = draft.View;
             var plan = await sql.Planning.RunAsync(scope, () => makePlan(view));
             (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
@@ -73,7 +73,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             var error = await _holds.HoldAsync(scope, view, edits.Changed.Keys.Concat(read).Concat(edits.Needed));
             if (!ReferenceEquals(error, DraftHolds.Outdated) || scope.IsOver)
             {
-                StepErrors.Require(error);
+                SqlErrors.ThrowIf(error);
                 try
                 {
                     await CompleteAsync(scope, edits, causes, deferred, isOnlyStep: plan.Steps.Count == 1);
@@ -106,13 +106,13 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         }
         while (ReferenceEquals(error, DraftHolds.Outdated) && !scope.IsOver);
 
-        StepErrors.Require(error ?? await _holds.MakeExclusiveAsync(scope, tables));
+        SqlErrors.ThrowIf(error ?? await _holds.MakeExclusiveAsync(scope, tables));
     }
 
     /// <summary>Makes those of some tables exclusive that the draft has.</summary>
     /// <exception cref="StoreFailedException">That is not possible, or the statement may not wait any longer.</exception>
     public async Task MakeExclusiveAsync(RequestState scope, IEnumerable<long> tables) =>
-        StepErrors.Require(await _holds.MakeExclusiveAsync(scope, tables));
+        SqlErrors.ThrowIf(await _holds.MakeExclusiveAsync(scope, tables));
 
     /// <inheritdoc cref="DraftCommitter.CommitAsync"/>
     public Task<(HlcTimestamp At, GeoError? Error)> CommitAsync(RequestState scope, SqlCommit rows)
@@ -135,7 +135,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         }
 
         var (firstId, error) = await _holds.TakeIdsAsync(scope, ids[false].Sum());
-        StepErrors.Require(error);
+        SqlErrors.ThrowIf(error);
         var inputs = new DefaultInputs(_now, scope.Options.Region ?? _core.Host.Self.Region, 0);
         return new(view, draft.Database.Spec, firstId, inputs, _core.Host.Prng.Fork(0))
         {
@@ -158,7 +158,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     {
         foreach (var table in _core.View.Version < ClusterVersions.Newest ? edits.Changed.Values : [])
         {
-            StepErrors.Require(await DefinitionErrors.CheckVersionAsync(_core, scope, table.Spec));
+            SqlErrors.ThrowIf(await DefinitionErrors.CheckVersionAsync(_core, scope, table.Spec));
         }
     }
 
@@ -172,7 +172,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             {
                 if (step.Excuse?.Code != refusal.Code)
                 {
-                    throw StepErrors.Of(refusal, step.Offset);
+                    throw DdlErrors.Of(refusal, step.Offset);
                 }
 
                 plan.Notices.Add(step.Excuse.Value.Notice);
@@ -183,7 +183,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
 
         if (edits.Finish() is { } broken)
         {
-            throw StepErrors.Of(broken, plan.Offset);
+            throw DdlErrors.Of(broken, plan.Offset);
         }
 
         // The columns of a changed domain may need tests too.
@@ -215,7 +215,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
                 transaction.ReturnTo(before);
                 draft.UpdateTransaction();
                 throw error.Code != DraftServices.ViolationCode ? new StoreFailedException(ErrorOf(error))
-                    : (step as DefinitionStep.Operation)?.Violation?.At(step.Offset) ?? StepErrors.Of(error, step.Offset);
+                    : (step as DefinitionStep.Operation)?.Violation?.At(step.Offset) ?? DdlErrors.Of(error, step.Offset);
             }
         }
 

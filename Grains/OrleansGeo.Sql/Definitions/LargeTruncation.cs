@@ -128,7 +128,7 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         plan.Truncated.ToList().ForEach(part.AddTable);
         var rows = await new RowEstimates(sql.Core, sql.Rows.Catalog).EstimateAsync(part, plan.Truncated.SelectMany(TableChanges.SpansOf));
         _scope.Join([part]);
-        StepErrors.Require(rows.Error);
+        SqlErrors.ThrowIf(rows.Error);
         return rows.Value!.Rows > DeletedRowsMax;
     }
 

@@ -28,7 +28,7 @@ internal sealed class LastingRun(GatewayServices core, RequestState scope)
         }
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
         {
-            return ofUnknown(StepErrors.Unknown(
+            return ofUnknown(DdlErrors.Unknown(
                 "the request has ended, but its transaction continues, and takes effect whole or not at all; check the table later"
                 + (scope.Options.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key")).Error);
         }

@@ -92,7 +92,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
         }
 
         var cancelled = await sql.CancelOperationAsync(begun.Id, new(s_cancelTimeout) { Source = _scope.Options.Source });
-        if ((cancelled.IsOk || StepErrors.IsRefusal(cancelled.Error)) && _scope.Options.Link?.Ending is null)
+        if ((cancelled.IsOk || DdlErrors.IsRefusal(cancelled.Error)) && _scope.Options.Link?.Ending is null)
         {
             await AwaitUndoingAsync();
         }
@@ -123,7 +123,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
         }
     }
 
-    private StoreFailedException Continues() => StepErrors.Unknown(
+    private StoreFailedException Continues() => DdlErrors.Unknown(
         $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
         + (IsLastStep ? "watch the operation" : $"{PlanRun.Partly}, and its later steps will not run; check the table")
         + (_scope.Options.IdempotencyKey is null ? "" : ", or retry the request with the same idempotency key"), begun.Id);

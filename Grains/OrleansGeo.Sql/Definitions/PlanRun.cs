@@ -74,7 +74,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             catch (StoreFailedException failure) when (_hasChanged && failure.Error.Kind != GeoErrorKind.OutcomeUnknown)
             {
                 throw OperationWait.IsCancelled(_scope) ? new SqlException(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; {Partly}")
-                    : StepErrors.Unknown($"{Partly}, and then a step ended with this error: {failure.Error.Detail}");
+                    : DdlErrors.Unknown($"{Partly}, and then a step ended with this error: {failure.Error.Detail}");
             }
 
             first += Math.Max(1, drafted.Length);
@@ -165,7 +165,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             return null;
         }
 
-        throw StepErrors.IsRefusal(result.Error) ? StepErrors.Of(result.Error, step.Offset) : new StoreFailedException(result.Error);
+        throw DdlErrors.IsRefusal(result.Error) ? DdlErrors.Of(result.Error, step.Offset) : new StoreFailedException(result.Error);
     }
 
     // A new column is written at once, and then waits for the transactions that already hold up a job of its table.
@@ -175,7 +175,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         {
             var jobs = new JobWaits(_core, waiter: null);
             var wait = new TableWait(_core, holder: null) { Timeout = timeout };
-            StepErrors.Require(await wait.RunAsync(_scope, async () =>
+            SqlErrors.ThrowIf(await wait.RunAsync(_scope, async () =>
             {
                 var table = _core.View.FindTable(add.Table)?.Info;
                 var isHeldUp = table is not null && await jobs.IsHeldUpAsync(_scope, table);

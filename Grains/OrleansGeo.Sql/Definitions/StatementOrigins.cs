@@ -41,7 +41,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     public async Task MarkBlockAsync(DefinitionStatement statement)
     {
         var (_, first) = await MarkAsync(request.IdempotencyKey!, statement.Text, core.Host.Self.Region + BlockSuffix);
-        StepErrors.Require(first.EndsWith(BlockSuffix) ? null : IdempotencyTable.Mismatch);
+        SqlErrors.ThrowIf(first.EndsWith(BlockSuffix) ? null : IdempotencyTable.Mismatch);
     }
 
     public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database)
@@ -49,10 +49,10 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
         // The client may have read rows of a transaction whose definitions are not published yet, and this node may not know of it.
         if (!PlantedBug.Is(BugTrustsView))
         {
-            StepErrors.Require(await core.RefreshSystemAsync(_scope));
+            SqlErrors.ThrowIf(await core.RefreshSystemAsync(_scope));
         }
 
-        StepErrors.Require(await TableWait.AwaitPublicationAsync(core, _scope, database));
+        SqlErrors.ThrowIf(await TableWait.AwaitPublicationAsync(core, _scope, database));
         StatementOrigin origin;
         if (request.IdempotencyKey is { } key && !PlantedBug.Is(BugPlansAgain))
         {
@@ -74,8 +74,8 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     private async Task<StatementOrigin> RecallAsync(string database, string key, string text)
     {
         var (written, first) = await MarkAsync(key, text, core.Host.Self.Region + Suffix);
-        StepErrors.Require(first.EndsWith(BlockSuffix) ? IdempotencyTable.Mismatch : null);
-        StepErrors.Require(await core.AwaitViewAsync(_scope, written.Index));
+        SqlErrors.ThrowIf(first.EndsWith(BlockSuffix) ? IdempotencyTable.Mismatch : null);
+        SqlErrors.ThrowIf(await core.AwaitViewAsync(_scope, written.Index));
         var at = written.Version;
         var (region, isPresent) = (first.TrimEnd(Suffix), !written.Replayed && IsUnchangedSince(database, at));
         if (isPresent)
@@ -130,7 +130,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
         }
 
         var (rows, error) = await new CatalogReader(core).ScanAsync(_scope, SystemKeys.TablesOf(database), at);
-        StepErrors.Require(error);
+        SqlErrors.ThrowIf(error);
         var view = await core.Host.ScanBesideAsync(
             () => DraftViews.With(SystemView.Empty, [.. rows.Select(static row => SystemRecords.DecodeTable(row.Value, default).Info)]));
         return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version), view);

@@ -13,7 +13,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         where T : class
     {
         var result = await AskAsync(call, name: null);
-        StepErrors.Require(result.Error);
+        SqlErrors.ThrowIf(result.Error);
         return result.Value!;
     }
 

@@ -73,7 +73,7 @@ internal sealed class Chunk
         TableKeys.TryDecodeRow(taken.Span, out var partition, out var indexId, out _);
         var index = RowLayout.Of(table).Indexes.FirstOrDefault(one => one.State.Id == indexId);
         var row = State.Writes.In(TableKeys.Span(partition, TableKeys.PrimaryIndex)).First(one => one.Value.Key.SequenceEqual(key));
-        return new(SqlErrors.Duplicate(table, index?.Spec, key, row.Value.Value));
+        return new(RowErrors.Duplicate(table, index?.Spec, key, row.Value.Value));
     }
 
     private bool HasChanged(TableDescriptor table, WriteBuffer since) =>

@@ -17,7 +17,7 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
     {
         if (_state.RandomKeys is { HasShown: true } random)
         {
-            StepErrors.Require(await random.ReadShownAsync(_core, sql.Drafts.Reads, scope, _state));
+            SqlErrors.ThrowIf(await random.ReadShownAsync(_core, sql.Drafts.Reads, scope, _state));
         }
 
         var unrefreshed = await _core.Host.ScanBesideAsync(() => _state.Reads.Rows
@@ -26,7 +26,7 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
         foreach (var keys in PlantedBug.Is(BugTrustsLocks) ? [] : unrefreshed.Chunk(LockCalls.KeysPerCall))
         {
             var (found, error) = await sql.Drafts.Reads.ReadStoredAsync(scope, _state, keys);
-            StepErrors.Require(error ?? keys.Where(key => found![key].Version != _state.Reads.Rows[key].Version)
+            SqlErrors.ThrowIf(error ?? keys.Where(key => found![key].Version != _state.Reads.Rows[key].Version)
                 .Select(key => OpenTransactionErrors.RowChanged(_core.View, _state, key)).FirstOrDefault());
         }
 
@@ -35,7 +35,7 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
             .Where(key => isClosed(key) && locks.HasGrant(key) && !PlantedBug.Is(BugTrustsLocks)).Distinct().Order().ToImmutableArray());
         if (!granted.IsEmpty)
         {
-            StepErrors.Require(await block.Locks.Transaction.ConfirmAsync(scope, granted));
+            SqlErrors.ThrowIf(await block.Locks.Transaction.ConfirmAsync(scope, granted));
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class FrozenReads
             ?? throw new StoreFailedException(DraftServices.Unfinished(scope, "the tables of the statement could not be read"));
         var at = plan.Tables.SelectMany(static table => table.IndexStates).Select(static index => index.ReadableFrom)
             .Concat([latest, plan.FilledAt, draft.SettledAt, _block.State.ReadAt ?? HlcTimestamp.Zero]).Max();
-        StepErrors.Require(await _sql.Drafts.MoveTimestampAsync(scope, draft, at));
+        SqlErrors.ThrowIf(await _sql.Drafts.MoveTimestampAsync(scope, draft, at));
         await _block.Snapshot.MoveUpAsync(scope, at);
         State.ReadAt = at;
     }
@@ -60,7 +60,7 @@ internal sealed class FrozenReads
         ImmutableArray<KeySpan> open = [.. _spans.Where(span => !IsClosed(draft, span) && !PlantedBug.Is(BugForgetsSources))];
         if (!open.IsEmpty && reader.ReadAt > State.ReadAt)
         {
-            StepErrors.Require(
+            SqlErrors.ThrowIf(
                 await _sql.Drafts.Reads.RefreshAsync(scope, reader, new([], open, null), State.ReadAt.Value, reader.ReadAt.Value, false));
         }
 

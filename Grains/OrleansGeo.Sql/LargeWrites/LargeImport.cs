@@ -39,7 +39,7 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableDescriptor
         {
             // The counters of the sequences have moved to the successor.
             var (completed, error) = await run.Core.Defaults.CompleteBatchAsync(run.Scope, write.CurrentOf(table), given);
-            StepErrors.Require(error);
+            SqlErrors.ThrowIf(error);
             return (completed, Convert.ToHexString(run.Core.RandomId().AsSpan()));
         });
         var generates = table.Spec.Columns.Any(static column => column.HasRandomUuid);
@@ -106,7 +106,7 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableDescriptor
 
     private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) => _thread.OnGatewayAsync(() =>
     {
-        StepErrors.Require(run.Scope.IsOver ? SqlErrors.OutOfTime : null);
+        SqlErrors.ThrowIf(run.Scope.IsOver ? SqlErrors.OutOfTime : null);
         return work();
     });
 

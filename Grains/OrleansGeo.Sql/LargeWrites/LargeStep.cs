@@ -92,7 +92,7 @@ internal sealed class LargeStep(
 
             if (!ReferenceEquals(error, DraftHolds.Outdated) || _scope.IsOver)
             {
-                StepErrors.Require(error);
+                SqlErrors.ThrowIf(error);
                 return plan;
             }
         }

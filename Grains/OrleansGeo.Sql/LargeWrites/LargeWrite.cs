@@ -89,7 +89,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             await TestOwnReferencesAsync(table);
         }
 
-        StepErrors.Require(await sql.Rows.Removal.RemoveFoundAsync(_scope));
+        SqlErrors.ThrowIf(await sql.Rows.Removal.RemoveFoundAsync(_scope));
         meter.CountTables(request, prepared, block.Use);
         return result;
     }
@@ -195,7 +195,7 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
             await _inserts.StoreEntriesAsync();
         }
 
-        StepErrors.Require(draft.FindLoss());
+        SqlErrors.ThrowIf(draft.FindLoss());
         var state = NewTransactions.BeginBeside(block.State, mayAssume: hasOnlyInserts);
         (state.ReadAt, state.Stamp) = (HlcTimestamp.Later(draft.SettledAt, sql.Core.Host.Clock), _reads.State.Stamp);
         var chunk = new Chunk(_run, state, [.. _written.Values], Progress.PostponesOwnReferences);
@@ -245,10 +245,10 @@ internal sealed class LargeWrite(SqlServices sql, OpenBlock block, CatalogDraft 
                 var violation = error.WithState(SqlStates.ForeignKeyViolation, table, constraint: key.Spec.Name);
                 throw block.State.Writes.Deferred.DefersChildren(table, key.Spec)
                     ? PrivateTables.TooEarly(error.Detail)
-                    : new StoreFailedException(SqlErrors.OfRefusal(violation));
+                    : new StoreFailedException(RowErrors.OfRefusal(violation));
             }
 
-            StepErrors.Require(error);
+            SqlErrors.ThrowIf(error);
         }
     }
 }

@@ -52,7 +52,7 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
             if (taken.Count > 0)
             {
                 var first = rows.First(row => taken.Contains(row.Write.Key));
-                throw new StoreFailedException(SqlErrors.Duplicate(table, null, first.Row.Key, first.Write.Value.Span));
+                throw new StoreFailedException(RowErrors.Duplicate(table, null, first.Row.Key, first.Write.Value.Span));
             }
 
             await CollectAsync(table, entries, bytes);
@@ -152,6 +152,6 @@ internal sealed class PlainInserts(PrivateTables tables, PartRun run, MemoryShar
         TableKeys.TryDecodeRow(entry.Key.Span, out _, out var id, out _);
         var index = RowLayout.Of(_table!).Indexes.First(one => one.State.Id == id);
         var key = index.RowOf(entry.Key, entry.Value);
-        return new(SqlErrors.Duplicate(_table!, index.Spec, RowMapper.KeyOf(key), await tables.ReadAsync(key)));
+        return new(RowErrors.Duplicate(_table!, index.Spec, RowMapper.KeyOf(key), await tables.ReadAsync(key)));
     }
 }

@@ -48,7 +48,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         {
             throw fault.IsViolation
                 ? TooEarly(fault.Whole.Detail)
-                : new StoreFailedException(SqlErrors.OfRefusal(fault.Whole));
+                : new StoreFailedException(RowErrors.OfRefusal(fault.Whole));
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     /// <summary>Stores sorted writes in some private tables, until an insert finds its key taken. Returns such keys.</summary>
     public async Task<HashSet<Key>> StoreAsync(IEnumerable<KeyWrite> sorted, TableDescriptor[] tables)
     {
-        StepErrors.Require(draft.FindLoss());
+        SqlErrors.ThrowIf(draft.FindLoss());
         using var steps = sorted.Chunk(KeysAtOnce).GetEnumerator();
         foreach (var table in tables)
         {
@@ -134,7 +134,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
             var (newest, error) = await sql.Drafts.PutAsync(passing, writes, taken);
             draft.SettledAt = HlcTimestamp.Later(draft.SettledAt, newest);
             _core.Host.TryObserve(newest);
-            StepErrors.Require(error);
+            SqlErrors.ThrowIf(error);
         }
 
         return taken;
@@ -144,7 +144,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     public async Task<byte[]> ReadAsync(Key row)
     {
         var (found, error) = await sql.Drafts.ReadAsync(scope, [row], HlcTimestamp.Later(draft.SettledAt, _core.Host.Clock));
-        StepErrors.Require(error);
+        SqlErrors.ThrowIf(error);
         return found![row].Value!;
     }
 
@@ -179,7 +179,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
     private async Task MoveUpAsync()
     {
         scope.Schema.UseTablesOf(_state);
-        StepErrors.Require(await sql.Drafts.MoveTimestampAsync(scope, draft, HlcTimestamp.Later(draft.SettledAt, _core.Host.Clock)));
+        SqlErrors.ThrowIf(await sql.Drafts.MoveTimestampAsync(scope, draft, HlcTimestamp.Later(draft.SettledAt, _core.Host.Clock)));
     }
 
     // The tables that can be made private, those with the most writes first.

@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// decisions to make, because the same one has succeeded with this catalog and these settings. Whatever else happens, it is left to a
 /// <see cref="BatchRun"/>.
 /// </summary>
-internal sealed class LookupBatches(SqlServices sql)
+internal sealed class LookupBatches(SessionServices sql)
 {
     // A larger result needs the limits and the pieces of the node.
     private const long ResultBytesMax = 1L << 20;

@@ -51,7 +51,7 @@ internal readonly record struct NodeFacts(
 }
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
-internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node) : ISessionFacts, IRowIdSource
+internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node) : ISessionFacts, IRowIdSource, ITransitionSource
 {
     private (string? Setting, SearchPath? Path) _path;
 
@@ -82,7 +82,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         {
             Path = Path,
             IsForDump = DumpCatalog.IsWantedBy(request.Sql.Connection),
-            QuotesAll = Settings.GetValueOrDefault(DumpQuotes.Setting) == "on",
+            QuotesAll = Settings.GetValueOrDefault(SessionSettings.QuotesAll) == "on",
         };
 
     public long? ClockUnixMicroseconds => (node.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
@@ -174,7 +174,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var facts = FactsOf(CatalogAt(bound, past), context.Parameters, ParameterKnowledge.Exact);
         var plan = new PartPlan(part, facts, ParameterTypes, context, node.Block);
         var prepared = Prepared(plan, context, bound);
-        past?.Check(plan, node.View, request.Database);
+        past?.Check(plan.Queries, node.View, request.Database);
         return prepared;
     }
 

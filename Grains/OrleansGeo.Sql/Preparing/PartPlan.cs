@@ -49,7 +49,8 @@ internal sealed class PartPlan
         Truncated = TablesOf(Queries.Where(static query => query.Truncates));
         FilledAt = Tables.IsEmpty ? HlcTimestamp.Zero : Tables.Max(static table => table.FilledAt);
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows || CallsUseRows;
-        ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions) || StoredViews.NeedPresentCatalog(catalog, this);
+        ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions)
+            || StoredViews.NeedPresentCatalog(catalog, Queries, Routines);
         IsLight = !ReadsDefinitions && !FiresTriggers && PlanWeight.AreLight(Queries);
         BeginsOnNode = IsLight || (!ReadsDefinitions && PlanWeight.AreProbablyShort(Queries));
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries)

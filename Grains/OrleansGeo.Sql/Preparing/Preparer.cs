@@ -81,10 +81,10 @@ internal sealed class Preparer(
 
     private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
-        StepErrors.Require((await FindDatabaseAsync(request.Scope, request.Whole.Database)).Error);
+        SqlErrors.ThrowIf((await FindDatabaseAsync(request.Scope, request.Whole.Database)).Error);
         if (MayMissHidingTable(request))
         {
-            StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, request.Whole.Database));
+            SqlErrors.ThrowIf(await TableWait.AwaitPublicationAsync(core, request.Scope, request.Whole.Database));
         }
 
         var known = core.View;
@@ -192,10 +192,10 @@ internal sealed class Preparer(
     private async Task RefreshAsync(PartRequest request)
     {
         var (scope, database) = (request.Scope, request.Whole.Database);
-        StepErrors.Require(await core.RefreshSystemAsync(scope));
+        SqlErrors.ThrowIf(await core.RefreshSystemAsync(scope));
         if (!PlantedBug.Is(BugIgnoresAnnouncement))
         {
-            StepErrors.Require(await TableWait.AwaitPublicationAsync(core, scope, database));
+            SqlErrors.ThrowIf(await TableWait.AwaitPublicationAsync(core, scope, database));
         }
     }
 
@@ -308,7 +308,7 @@ internal sealed class Preparer(
     private PastDefinitions Pin(RequestState scope, ReadBound bound)
     {
         var (pin, error) = fixedReads.Named(bound, scope);
-        StepErrors.Require(error);
+        SqlErrors.ThrowIf(error);
         return new(new ReadBound.At(pin.At, pin.LocalOnly), pin.At);
     }
 }

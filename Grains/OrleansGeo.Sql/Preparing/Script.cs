@@ -230,7 +230,7 @@ internal sealed class Script
         {
             _open.ForEach(statement => AddPart(new(_done, [statement])));
         }
-        else if (Array.Find(changes, static one => !DefinitionRunner.IsTransactional(one)) is { } alone)
+        else if (Array.Find(changes, static one => !DdlRules.IsTransactional(one)) is { } alone)
         {
             throw BlockErrors.NotAlone(alone.Command, alone.Offset);
         }

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
@@ -79,9 +80,9 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
     /// <summary>Refuses plans that need a column, or a state of the system tables, that is gone.</summary>
     /// <exception cref="StoreFailedException">They need a dropped column.</exception>
     /// <exception cref="SqlException">They read definitions that have changed.</exception>
-    public void Check(PartPlan plan, SystemView view, string database)
+    public void Check(ImmutableArray<PreparedQuery> queries, SystemView view, string database)
     {
-        foreach (var scan in plan.Queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>())
+        foreach (var scan in queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>())
         {
             if (DroppedIn(scan) is { } column)
             {
@@ -89,7 +90,7 @@ internal sealed class PastDefinitions(ReadBound bound, HlcTimestamp oldest)
             }
         }
 
-        if (plan.ReadsDefinitions && (view.Databases.GetValueOrDefault(database)?.Version > oldest
+        if (queries.Any(static query => query.ReadsDefinitions) && (view.Databases.GetValueOrDefault(database)?.Version > oldest
             || view.Tables.Values.Any(table => table.Info.Database == database && table.Version > oldest)))
         {
             throw new SqlException(

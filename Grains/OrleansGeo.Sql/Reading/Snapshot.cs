@@ -117,7 +117,7 @@ internal sealed class Snapshot(
     public async Task<FoundValue?[]> FindAllAsync(TableDescriptor table, List<RowSearch> searches)
     {
         var (pin, error) = rows.FixedReads.Named(await BoundAsync(isOnlyCall: false), scope);
-        StepErrors.Require(error);
+        SqlErrors.ThrowIf(error);
         Key[] keys = [.. searches.Select(static search => search.Name)];
         var found = await LookUpAsync(table, keys, pin, areOfIndex: false);
         scope.AddTimestamp(pin.At);
@@ -211,7 +211,7 @@ internal sealed class Snapshot(
     {
         CheckNames(table, result.Meta.ReadTimestamp);
         Taken ??= (result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
-        StepErrors.Require(result.Error);
+        SqlErrors.ThrowIf(result.Error);
         return result.Value!;
     }
 
@@ -238,7 +238,7 @@ internal sealed class Snapshot(
                 pin = pin with { At = WhenReadable(pin.At) };
             }
 
-            StepErrors.Require(error);
+            SqlErrors.ThrowIf(error);
             _fixed = new ReadBound.At(pin.At, pin.LocalOnly);
             core.Host.TryObserve(pin.At);
             Taken = (pin.Consistency, pin.At, bound is ReadBound.StrongRead ? 0 : rows.FixedReads.StalenessMs(pin));
@@ -296,7 +296,7 @@ internal sealed class Snapshot(
             if (!localOnly)
             {
                 (ranges, var error) = await SpansByRange.CoverAsync(core, scope, span);
-                StepErrors.Require(error);
+                SqlErrors.ThrowIf(error);
             }
             else if (!core.Router.TryCover(core.View, span, out ranges))
             {

@@ -208,7 +208,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         {
             if (call[0].IsFalse)
             {
-                throw new StoreFailedException(SqlErrors.OfRefusal(check.Violation.ToError(table)));
+                throw new StoreFailedException(RowErrors.OfRefusal(check.Violation.ToError(table)));
             }
 
             return SqlValue.True;

@@ -190,8 +190,8 @@ internal sealed class CodeHost : ICodeHost
 
     public async ValueTask YieldAsync()
     {
-        StepErrors.Require(_site.ChargeMemory());
-        StepErrors.Require(await _site.Thread.OnGatewayAsync(() => Task.FromResult(_site.Obstacle())));
+        SqlErrors.ThrowIf(_site.ChargeMemory());
+        SqlErrors.ThrowIf(await _site.Thread.OnGatewayAsync(() => Task.FromResult(_site.Obstacle())));
     }
 
     private async ValueTask<CodeRows> ExecuteAsync(CodeStatement statement, InnerStatement inner)
@@ -270,7 +270,7 @@ internal sealed class CodeHost : ICodeHost
             throw part.IsReadOnly ? SqlErrors.ReadOnly(0) : SqlErrors.StaleWrite(0);
         }
 
-        StepErrors.Require(CallerStore.RefusalOfWrites(_site.Request.Whole));
+        SqlErrors.ThrowIf(CallerStore.RefusalOfWrites(_site.Request.Whole));
         if (!_site.Stack.MayWrite)
         {
             throw CodeErrors.NeedsTransaction();
@@ -279,7 +279,7 @@ internal sealed class CodeHost : ICodeHost
 
     private async Task<SqlResult> ExecuteOnGatewayAsync(string text, ScriptPart part)
     {
-        StepErrors.Require(_site.Obstacle());
+        SqlErrors.ThrowIf(_site.Obstacle());
         try
         {
             switch (part.Statements[0])

@@ -8,7 +8,7 @@ internal static class CodeRules
     /// <summary>Returns the error of a statement that no routine can execute; null for any other.</summary>
     public static SqlException? RefusalOf(SqlStatement statement) => statement switch
     {
-        DefinitionStatement { Changes: true } definition when !DefinitionRunner.IsTransactional(definition) => new(
+        DefinitionStatement { Changes: true } definition when !DdlRules.IsTransactional(definition) => new(
             SqlStates.ActiveTransaction, $"this {definition.Command} is not transactional, so no function or DO can execute it"),
         QueryStatement { Copy: not null } or QueryStatement { Cursor: not null } or QueryStatement { AsOfSystemTime: not null }
             or CreateTableAsStatement { Query.AsOfSystemTime: not null } =>

@@ -103,7 +103,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
     {
         foreach (var (name, value) in routine.Settings)
         {
-            SessionContext.CheckMayChange(name, isInCode: true);
+            SessionSettings.CheckMayChange(name, isInCode: true);
             SessionSettings.Read(name, value);
             if (catalog.Version < ClusterVersion.Fourth)
             {

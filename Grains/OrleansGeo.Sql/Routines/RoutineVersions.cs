@@ -70,7 +70,7 @@ internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCal
             var key = TableKeys.Span(record.Partitions[0].Id).Start;
             return run.Core.AskAsync(part, key, new RangeOperation.Get([key], At: null));
         });
-        Array.ForEach(ends, static end => StepErrors.Require(end.Error));
+        Array.ForEach(ends, static end => SqlErrors.ThrowIf(end.Error));
         calls.Stack.ConfirmedRoutines.UnionWith(records.Select(VersionOf));
     }
 }

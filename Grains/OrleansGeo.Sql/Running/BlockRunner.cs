@@ -84,7 +84,7 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
             var request = Check(part, isOfThisNode: parsed is not null);
             if (part.Statements[0] is not QueryStatement || Large is not null)
             {
-                StepErrors.Require(await Follower.AwaitCommitAsync(scope));
+                SqlErrors.ThrowIf(await Follower.AwaitCommitAsync(scope));
             }
 
             if (part.Statements[0] is DefinitionStatement definition)
@@ -152,7 +152,7 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
         var plan = prepared.Plan;
         if (Follower.Followed is { } followed && (!plan.ShowsOnlyCount || followed.Committed.IsCompleted) && !PlantedBug.Is(BugReadsAhead))
         {
-            StepErrors.Require(await Follower.AwaitCommitAsync(scope));
+            SqlErrors.ThrowIf(await Follower.AwaitCommitAsync(scope));
         }
 
         // READ COMMITTED would let the rows of a concurrent transaction outlast a TRUNCATE. Otherwise that is a conflict.
@@ -343,7 +343,7 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
             throw RequestRun.ResultTooLarge();
         }
 
-        StepErrors.Require(part.FirstWritten is null ? null : CallerStore.RefusalOfWrites(request.Whole));
+        SqlErrors.ThrowIf(part.FirstWritten is null ? null : CallerStore.RefusalOfWrites(request.Whole));
         return request;
     }
 
@@ -406,7 +406,7 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
     // Returns null, or the conflict of the earlier statements.
     private async ValueTask<GeoError?> RestartAsync(int earlierTables, int round)
     {
-        StepErrors.Require(PlantedBug.Is(BugRepeatsInLostDraft) ? null : block.Draft?.FindLoss());
+        SqlErrors.ThrowIf(PlantedBug.Is(BugRepeatsInLostDraft) ? null : block.Draft?.FindLoss());
         scope.Whole.Statistics.AddRetry();
         block.Snapshot.NoteRestart();
         block.State.Tables.KeepFirst(earlierTables);
@@ -466,5 +466,5 @@ internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState
     private bool MayComeFromStaleRows(GeoError? error) =>
         block.State.Nearby is { HasEnded: false } && IsCausedByRows(error) && !PlantedBug.Is(BugReportsStaleErrors);
 
-    private async ValueTask RemoveExpiredAsync() => StepErrors.Require(await Sql.Rows.Removal.RemoveFoundAsync(scope));
+    private async ValueTask RemoveExpiredAsync() => SqlErrors.ThrowIf(await Sql.Rows.Removal.RemoveFoundAsync(scope));
 }

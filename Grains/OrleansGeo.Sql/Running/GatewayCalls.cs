@@ -16,7 +16,7 @@ internal sealed class GatewayCalls(PartRun run, RequestRun statement)
     private SessionCalls? _sessions;
 
     /// <summary>The reads of the running statement.</summary>
-    public LiveReads Live => _live ??= new(run);
+    public LiveReads Live => _live ??= new(run.Core, run.Scope, run.Request.Whole);
 
     private SessionCalls Sessions => _sessions ??= new(Live, Warn);
 

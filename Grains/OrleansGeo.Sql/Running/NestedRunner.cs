@@ -30,7 +30,7 @@ internal sealed class NestedRunner(SqlServices sql, IStoreReads reads, bool mayM
         {
             request.Scope.Schema.UseTablesOf(transaction);
             request.Scope.AddTable(table);
-            StepErrors.Require(await Sql.Drafts.Reads.ReachAsync(request.Scope, transaction, table));
+            SqlErrors.ThrowIf(await Sql.Drafts.Reads.ReachAsync(request.Scope, transaction, table));
         }
 
         return default;

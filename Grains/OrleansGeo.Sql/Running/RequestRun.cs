@@ -101,7 +101,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     void IReadMeter.EndRead()
     {
         run.Scope.Whole.Answers.Release();
-        StepErrors.Require(_memory.EndRead(run.Scope.Whole) ? ChargeMemory() : null);
+        SqlErrors.ThrowIf(_memory.EndRead(run.Scope.Whole) ? ChargeMemory() : null);
     }
 
     uint IOwnRowVersion.Show() => _transaction!.ShowRowVersion(_context.Random);
@@ -118,9 +118,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
         _heldBytes = heldBytes;
-        StepErrors.Require(ChargeMemory());
+        SqlErrors.ThrowIf(ChargeMemory());
         await _thread.LeaveGatewayAsync();
-        StepErrors.Require(await _thread.OnGatewayAsync(() => Task.FromResult(ReportMemory())));
+        SqlErrors.ThrowIf(await _thread.OnGatewayAsync(() => Task.FromResult(ReportMemory())));
     }
 
     async ValueTask<ISpillFile> IQueryHost.CreateFileAsync()
@@ -132,11 +132,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask<SqlValue> IQueryHost.CallAsync(GatewayFunction function, SqlValue[] arguments) =>
         await _thread.OnGatewayAsync(async () =>
         {
-            StepErrors.Require(ChargeMemory());
+            SqlErrors.ThrowIf(ChargeMemory());
             var value = await (_calls ??= new(run, this)).CallAsync(function, arguments);
             (function is AdvisoryFunction ? Stack : null)?.Cursors.ForEach(static cursor => cursor.Work.NoteLock());
             Stack?.HasWaited |= function is AdvisoryFunction { Unlocks: false } or { Name: GatewayFunction.Sleep };
-            StepErrors.Require(Obstacle());
+            SqlErrors.ThrowIf(Obstacle());
             return value;
         });
 
@@ -307,7 +307,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
                 }
             }
 
-            StepErrors.Require(ResultBytes < MemoryShare.UnitBytes ? null : ChargeMemory());
+            SqlErrors.ThrowIf(ResultBytes < MemoryShare.UnitBytes ? null : ChargeMemory());
         }
 
         if (before is { } mark && mark.Changes != Session.Mark.Changes)
@@ -366,8 +366,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private async Task EmitAsync(SqlResult piece)
     {
-        StepErrors.Require(ChargeMemory());
-        StepErrors.Require(await _thread.OnGatewayAsync(() => run.Emit!(piece)));
+        SqlErrors.ThrowIf(ChargeMemory());
+        SqlErrors.ThrowIf(await _thread.OnGatewayAsync(() => run.Emit!(piece)));
         ResultBytes = 0;
     }
 }

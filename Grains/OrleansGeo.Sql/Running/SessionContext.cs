@@ -68,17 +68,6 @@ internal sealed class SessionContext : IDisposable
     public static Settings Apply(Settings settings, ImmutableArray<SqlSettingChange> changes) =>
         settings.SetItems(changes.Select(static one => KeyValuePair.Create(one.Name, one.Value)));
 
-    /// <summary>Refuses a setting that chooses the mode of a transaction, or the encoding of rows that may already be computed.</summary>
-    /// <exception cref="SqlException">The setting cannot be changed here.</exception>
-    public static void CheckMayChange(string name, bool isInCode)
-    {
-        if ((isInCode && name is SessionSettings.DefaultIsolation or SessionSettings.DefaultReadOnly or ClientEncoding.Setting)
-            || name is SessionSettings.Isolation or SessionSettings.ReadOnly or SessionSettings.Optimistic or SessionSettings.Levels)
-        {
-            throw new SqlException(SqlStates.FeatureNotSupported, $"only a SET that the client sends can change {name}");
-        }
-    }
-
     public void NoteTaken(SqlSequenceValue value) => Taken = CurrentValues.Note(_request.Scope.Whole, Taken, value);
 
     public void NoteTaken(SqlSequenceValues? values) => Taken = TakenWith(values);
@@ -92,7 +81,7 @@ internal sealed class SessionContext : IDisposable
             throw SqlException.Unsupported("a change of a setting by the query of a cursor");
         }
 
-        CheckMayChange(name, isInCode || _request.Whole.Sql.Connection is null);
+        SessionSettings.CheckMayChange(name, isInCode || _request.Whole.Sql.Connection is null);
         if ((given is null ? ResetValueOf(name) : Read(name, given)) is not { } value)
         {
             return SessionSettings.ValueOf(Settings, name) ?? "";

@@ -52,6 +52,22 @@ internal static class SqlErrors
     /// <summary>True for the refusal of a newer feature. A node that could not read the cluster's version is only unavailable.</summary>
     public static bool AwaitsUpgrade(GeoError? ofVersion) => ofVersion is { Kind: GeoErrorKind.Unprocessable };
 
+    public static GeoError Make(string state, string message)
+    {
+        var kind = state is SqlStates.OutOfMemory or SqlStates.LimitExceeded or SqlStates.ConfiguredLimitExceeded ? GeoErrorKind.TooLarge
+            : GeoErrorKind.Unprocessable;
+        return With(new(kind, Code, message, "sql"), SqlFacts.State, state);
+    }
+
+    /// <summary>Throws an error of the store, unless it is null.</summary>
+    public static void ThrowIf(GeoError? error)
+    {
+        if (error is not null)
+        {
+            throw new StoreFailedException(error);
+        }
+    }
+
     /// <summary>Converts an error in a text. Its position counts from an index of the text.</summary>
     public static GeoError Of(SqlException failure, string text, int start = 0)
     {
@@ -71,10 +87,10 @@ internal static class SqlErrors
     public static GeoError InPart(GeoError error, string text, int start) => Moved(error, -CodePoints(text.AsSpan(..start)));
 
     /// <summary>Lets the number of the statement in an error of a part count from the beginning of the whole text.</summary>
-    public static GeoError AmongParts(GeoError error, ScriptPart part) =>
+    public static GeoError AmongParts(GeoError error, int first, int count) =>
         error.Facts?.GetValueOrDefault(SqlFacts.Statement) is { } number
-            ? With(error, SqlFacts.Statement, part.First + int.Parse(number, CultureInfo.InvariantCulture))
-            : error.Code == Code && part.Statements.Length == 1 ? With(error, SqlFacts.Statement, part.First + 1) : error;
+            ? With(error, SqlFacts.Statement, first + int.Parse(number, CultureInfo.InvariantCulture))
+            : error.Code == Code && count == 1 ? With(error, SqlFacts.Statement, first + 1) : error;
 
     /// <summary>Adds which statement of a part has caused an error, from 0.</summary>
     public static GeoError InStatement(GeoError error, int index) => With(error, SqlFacts.Statement, index + 1);
@@ -98,27 +114,6 @@ internal static class SqlErrors
 
     public static GeoError AsRecorded(GeoError error) => With(error, SqlFacts.Recorded, "true");
 
-    public static GeoError NullIn(TableDescriptor table, int position)
-    {
-        var column = table.Spec.Columns[position].Name;
-        var error = Make(
-            SqlStates.NotNullViolation,
-            $"null value in column \"{column}\" of relation \"{QualifiedNames.LocalOf(table.Spec.Name)}\" violates not-null constraint");
-        return With(With(error, SqlFacts.Table, table.Spec.Name), SqlFacts.Column, column);
-    }
-
-    /// <summary>Converts an error of the store that the statement has caused. Other errors stay as they are.</summary>
-    /// <param name="error">The error.</param>
-    /// <param name="write">The refused write, if it is known.</param>
-    public static GeoError OfRefusal(GeoError error, StepWrite? write = null) =>
-        error.Kind == GeoErrorKind.AlreadyExists && write is not null ? Duplicate(error, write)
-        : error.Code == OpenTransactionErrors.TooManyCode || TransactionRefusals.IsTooLarge(error)
-            ? StatementRestart.AsLargeWrite(
-                Make(SqlStates.LimitExceeded, error.Detail) with { Facts = WithState(error).Facts }, isOptional: false)
-        : error.Kind is GeoErrorKind.Invalid or GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge && WithState(error) is var stated
-            ? Make(stated.Facts![SqlFacts.State], error.Detail) with { Facts = stated.Facts }
-        : error;
-
     /// <summary>Adds the SQLSTATE to an error of the store, which keeps its kind and code.</summary>
     public static GeoError WithState(GeoError error) =>
         error.Facts?.ContainsKey(SqlFacts.State) == true ? error : With(error, SqlFacts.State, StateOf(error));
@@ -126,39 +121,6 @@ internal static class SqlErrors
     private static GeoError Moved(GeoError error, int by) => error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position
         ? With(error, SqlFacts.Position, int.Parse(position, CultureInfo.InvariantCulture) + by)
         : error;
-
-    private static GeoError Make(string state, string message)
-    {
-        var kind = state is SqlStates.OutOfMemory or SqlStates.LimitExceeded or SqlStates.ConfiguredLimitExceeded ? GeoErrorKind.TooLarge
-            : GeoErrorKind.Unprocessable;
-        return With(new(kind, Code, message, "sql"), SqlFacts.State, state);
-    }
-
-    private static GeoError Duplicate(GeoError error, StepWrite write) => Duplicate(
-        write.Row.Table, error.Facts?.GetValueOrDefault("index") is { } name ? RowLayout.Of(write.Row.Table).IndexOf(name)?.Spec : null,
-        write.Row.Key, write.Write.Value.Span);
-
-    /// <summary>Returns the error for a new row whose values in a unique index, or with null in the key, another row has.</summary>
-    public static GeoError Duplicate(TableDescriptor table, IndexSpec? index, ImmutableArray<Datum> rowKey, ReadOnlySpan<byte> stored)
-    {
-        var layout = RowLayout.Of(table);
-        var constraint = index?.Name ?? StoreCatalog.KeyNameOf(table);
-        var columns = index?.Columns ?? IndexSpec.ElementsOf(table.Spec.PrimaryKey);
-        var row = layout.Decode(rowKey.AsSpan(), stored);
-        var parts = index is null ? null : layout.IndexOf(index.Name)?.Expressions.Parts;
-        var values = columns.Select((element, i) => parts?[i] is { } part ? Show(part.Bound.Type, part.Evaluate(row, new(row.Length)))
-            : ShowColumn(layout.PositionOf(IndexSpec.ColumnOf(element))));
-        var names = columns.Select(one => IndexTexts.OfComputed(one, table.Spec) ?? one);
-        var key = $"({string.Join(", ", names)})=({string.Join(", ", values)})";
-        var duplicate = With(
-            Make(SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{constraint}\": {key}"), SqlFacts.Detail,
-            $"Key {key} already exists.");
-        return With(With(duplicate, SqlFacts.Table, table.Spec.Name), SqlFacts.Constraint, constraint);
-
-        string ShowColumn(int position) => Show(layout.Types[position].Sql, layout.Types[position].ToSql(row[position], new()));
-
-        static string Show(SqlType type, SqlValue value) => value.IsNull ? "null" : ValueLimits.Excerpt(type.Format(value));
-    }
 
     private static int CodePoints(ReadOnlySpan<char> text)
     {

@@ -121,7 +121,7 @@ internal static class StatementRunner
             throw SqlException.Unsupported("SKIP LOCKED in a cursor", request.Part.Offset);
         }
 
-        StepErrors.Require(request.RefusalOf(plan));
+        SqlErrors.ThrowIf(request.RefusalOf(plan));
         RequireNeeds(request, plan.Needs);
 
         // The session of a statement from another node may have been unable to bind it.
@@ -143,10 +143,4 @@ internal static class StatementRunner
             throw StatementRestart.For(needs, "the statement needs more from its session than it was sent with");
         }
     }
-}
-
-/// <summary>The first rows that a transaction needs are in one other region, where it should run. It has done nothing yet.</summary>
-internal sealed class RowsElsewhereException(RequestHome home) : Exception("the rows of the transaction are in another region")
-{
-    public RequestHome Home => home;
 }

@@ -70,7 +70,7 @@ internal sealed class BatchCursor(SqlBatch batch)
         (UsedArguments, Arguments) = (Arguments, null);
         if (_prepared.Value.Count > SubstitutionsMax)
         {
-            throw new SqlException(SqlStates.TooComplex, $"prepared statements execute each other more than {SubstitutionsMax} levels deep");
+            throw new SqlException(SqlStates.TooComplex, $"prepared statements execute each other over {SubstitutionsMax} levels deep");
         }
     }
 

@@ -370,9 +370,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     }
 
     private bool JoinsBlock(DefinitionStatement definition) => _place == DefinitionPlace.InBlock
-        || (_place != DefinitionPlace.Alone && DefinitionRunner.IsTransactional(definition)
+        || (_place != DefinitionPlace.Alone && DdlRules.IsTransactional(definition)
             && (!IsWholeTransaction(definition) || definition.NeedsBlock
-                || (_place == DefinitionPlace.UnderLocks && !definition.IsConcurrent && !DefinitionRunner.MovesTable(definition))));
+                || (_place == DefinitionPlace.UnderLocks && !definition.IsConcurrent && !DdlRules.MovesTable(definition))));
 
     // As in PostgreSQL, CREATE and DROP DATABASE at the start of a pipeline are a transaction of their own.
     private bool IsWholeTransaction(DefinitionStatement definition) => !Block.IsExplicit && !HasWorkToCommit()

@@ -7,7 +7,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>Executes one batch of a connection on the called node, by performing the actions of its <see cref="BatchMachine"/>.</summary>
-internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBatch request)
+internal sealed class BatchRun(SessionServices sql, RequestState scope, ExecuteSqlBatch request)
 {
     private static readonly StatementFingerprint s_commit = StatementFingerprint.Of("COMMIT");
     private static readonly SqlResult s_committed = new([], []);
@@ -202,7 +202,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     private async ValueTask AdmitAsync(SessionAction.Define define)
     {
         var (state, part) = (_machine.State, PartOf(define.Sql, define.Part));
-        var isTemporary = TemporaryStatements.NeedsBlock(scope.SessionView, request.Database, state.Session, define);
+        var isTemporary = TemporaryStatements.NeedsBlock(scope.SessionView, request.Database, state.Session, define.Statement, define.Sql);
         var refusal = isTemporary ? CallerStore.RefusalOfWrites(part.Whole) : RefusalOfPermanent();
         var place = DefinitionPlace.Alone;
         if (refusal is null && !state.IsReadOnly)
@@ -274,7 +274,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async ValueTask ReleaseRowsAsync(SqlResult result)
     {
-        StepErrors.Require((await Dispatcher.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
+        SqlErrors.ThrowIf((await Dispatcher.RunAsync(new([], CommitCause.None, MayStream: false))).Error);
         _machine.Completed(result);
     }
 

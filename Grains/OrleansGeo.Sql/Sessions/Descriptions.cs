@@ -6,7 +6,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>Tells the types of the parameters and of the result of a statement, without executing it.</summary>
-internal sealed class Descriptions(SqlServices sql)
+internal sealed class Descriptions(SessionServices sql)
 {
     /// <summary>Returns the oids of the types that a PREPARE declares.</summary>
     /// <exception cref="SqlException">A type does not exist.</exception>

@@ -55,7 +55,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, StepDisp
             throw SessionSettings.NotOptimistic(statement.Tag);
         }
 
-        StepErrors.Require(statement.IsShared ? null : CallerStore.RefusalOfWrites(request));
+        SqlErrors.ThrowIf(statement.IsShared ? null : CallerStore.RefusalOfWrites(request));
     }
 
     private async Task StepAsync(SessionAction.LockTables action)
@@ -68,7 +68,7 @@ internal sealed class LockTableRun(SqlServices sql, SessionState state, StepDisp
 
     private async Task TakeRecordsAsync(RequestState scope, SessionStatement.LockTable statement)
     {
-        StepErrors.Require(await sql.Core.RefreshSystemAsync(scope));
+        SqlErrors.ThrowIf(await sql.Core.RefreshSystemAsync(scope));
 
         // Other sessions cannot use a name that the block has given.
         var catalog = StoreCatalog.OfNames(scope.SessionView, request.Database, request.Sql.Connection);

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// Executes the statements with which a pool resets a connection. Npgsql sends them before each use, and they cost more than a select by
 /// key. A second reset changes nothing, unless the session has changed since the first. So it gets the same answer without being executed.
 /// </summary>
-internal sealed class PoolResets(SqlServices sql)
+internal sealed class PoolResets(SessionServices sql)
 {
     /// <summary>Executes a batch with <see cref="SqlBatch.IsReset"/>.</summary>
     public ValueTask<GeoResult<SqlBatchAnswer>> RunAsync(RequestState scope, ExecuteSqlBatch request) =>

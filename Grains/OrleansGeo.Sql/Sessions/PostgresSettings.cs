@@ -52,7 +52,7 @@ internal static class PostgresSettings
         Only("default_table_access_method", "heap"),
         Only("default_tablespace", "", "pg_default"),
         Only("default_with_oids", "off", "false"),
-        Only(DumpQuotes.Setting, "off", "false"),
+        Only(SessionSettings.QuotesAll, "off", "false"),
         Only("transaction_timeout", "0"),
     ];
 

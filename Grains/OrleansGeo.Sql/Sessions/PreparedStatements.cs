@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// Executes PREPARE and DEALLOCATE, and binds EXECUTE. The link of the connection keeps only texts and types, so a prepared statement runs
 /// as one with parameters from the client does.
 /// </summary>
-internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
+internal sealed class PreparedStatements(SessionServices sql, BatchMachine machine)
 {
     private const int CountMax = 10_000;
     private const int ColumnBytes = 64;
@@ -107,7 +107,7 @@ internal sealed class PreparedStatements(SqlServices sql, BatchMachine machine)
             throw new SqlException(SqlStates.DuplicateStatement, $"prepared statement \"{prepare.Name.Text}\" already exists");
         }
 
-        StepErrors.Require(link.KeptMemory?.Grow(BytesOf(prepared)));
+        SqlErrors.ThrowIf(link.KeptMemory?.Grow(BytesOf(prepared)));
         all.Add(prepare.Name.Text, prepared);
         link.PreparedBytes += BytesOf(prepared);
         machine.Completed(new([], []) { Command = prepare.Tag });

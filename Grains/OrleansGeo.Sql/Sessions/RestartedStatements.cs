@@ -60,11 +60,14 @@ internal sealed class RestartedStatements(SessionState state)
             : ~StatementNeeds.ChangesSchema;
     }
 
+    private ImmutableSortedDictionary<string, string> SettingsWithFacts() => SessionFacts.AddTo(
+        state.Changed, state.Session.StartSettings, OpenCursors.Of(state.Session)?.All.Select(static cursor => cursor.Facts) ?? []);
+
     private SessionQuery WithSession(SessionQuery query)
     {
         var connection = query.Sql.Connection! with
         {
-            Settings = query.Granted.HasFlag(StatementNeeds.SessionFacts) ? SessionFacts.SettingsOf(state) : state.Changed,
+            Settings = query.Granted.HasFlag(StatementNeeds.SessionFacts) ? SettingsWithFacts() : state.Changed,
             MayWrite = query.Granted.HasFlag(StatementNeeds.Transaction) && !query.Part.CallsRoutines,
         };
         connection = query.Granted.HasFlag(StatementNeeds.CurrentValues) ? CurrentValues.With(connection, state.Session) : connection;

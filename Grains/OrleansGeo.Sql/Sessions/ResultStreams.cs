@@ -36,8 +36,9 @@ internal sealed class ResultStreams(SqlServices sql)
             (stream, own) => RunAsync(stream, request with { Scope = own, Kept = null }, prepared, block));
 
     /// <summary>Does the same for a FETCH. The rows that it has encoded so far are the first piece.</summary>
-    public Task<GeoResult<SqlResult>> BeginAsync(RequestState scope, string database, TimeSpan? timeout, FetchedRows rows) =>
-        StartAsync(scope, database, timeout, onPiece: null, (stream, own) => RunAsync(stream, own, rows, rows.Complete));
+    public Task<GeoResult<SqlResult>> BeginAsync(
+        RequestState scope, string database, TimeSpan? timeout, IStoredResult rows, Action onEnd) =>
+        StartAsync(scope, database, timeout, onPiece: null, (stream, own) => RunAsync(stream, own, rows, onEnd));
 
     /// <summary>Does the same for a statement of a block that has ended. It disposes of the rows, unless it returns an error.</summary>
     public Task<GeoResult<SqlResult>> BeginAsync(RequestState scope, OpenBlock block, TimeSpan? timeout, KeptResult rows) =>
@@ -192,8 +193,8 @@ internal sealed class ResultStreams(SqlServices sql)
         {
             while (rows.HasMore)
             {
-                StepErrors.Require(scope.IsOver ? SqlErrors.OutOfTime : null);
-                StepErrors.Require(await EmitAsync(stream, scope, rows.TakePiece()));
+                SqlErrors.ThrowIf(scope.IsOver ? SqlErrors.OutOfTime : null);
+                SqlErrors.ThrowIf(await EmitAsync(stream, scope, rows.TakePiece()));
                 await sql.Core.Host.ScanBesideAsync(rows.Advance);
             }
 

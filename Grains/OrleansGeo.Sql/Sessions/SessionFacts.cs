@@ -12,12 +12,12 @@ internal static class SessionFacts
     private const string StartSetting = "geo.start_settings";
 
     /// <summary>Returns the settings of a session with these facts.</summary>
-    public static Settings SettingsOf(SessionState state)
+    public static Settings AddTo(Settings settings, Settings start, IEnumerable<CursorFacts> cursors)
     {
-        var start = new CodecWriter();
-        StoreCodec.Write(start, state.Session.StartSettings);
-        return state.Changed.SetItem(StartSetting, Convert.ToBase64String(start.Written))
-            .SetItem(CursorTable.Setting, CursorTable.Encode(OpenCursors.Of(state.Session)));
+        var writer = new CodecWriter();
+        StoreCodec.Write(writer, start);
+        return settings.SetItem(StartSetting, Convert.ToBase64String(writer.Written))
+            .SetItem(CursorTable.Setting, CursorTable.Encode(cursors));
     }
 
     /// <summary>Returns the settings with which a connection has begun. A request of REST has none.</summary>

@@ -22,6 +22,7 @@ internal static class SessionSettings
     public const string Optimistic = "geo.optimistic_transactions";
     public const string RoundTrips = "geo.round_trips";
     public const string Levels = "geo.isolation_levels";
+    public const string QuotesAll = "quote_all_identifiers";
     public const string SystemTime = SessionFunctions.SystemTime;
 
     /// <summary>The maximum number of settings that a connection changes.</summary>
@@ -110,6 +111,17 @@ internal static class SessionSettings
     /// <summary>Returns the converter between UTF-8 and the encoding of a client; null if it needs none.</summary>
     public static Recoder? RecoderOf(ImmutableSortedDictionary<string, string> changed, bool isInput) =>
         changed.TryGetValue(ClientEncoding.Setting, out var name) ? Recoder.Of(name, isInput) : null;
+
+    /// <summary>Refuses a setting that chooses the mode of a transaction, or the encoding of rows that may already be computed.</summary>
+    /// <exception cref="SqlException">The setting cannot be changed here.</exception>
+    public static void CheckMayChange(string name, bool isInCode)
+    {
+        if ((isInCode && name is DefaultIsolation or DefaultReadOnly or ClientEncoding.Setting)
+            || name is Isolation or ReadOnly or Optimistic or Levels)
+        {
+            throw new SqlException(SqlStates.FeatureNotSupported, $"only a SET that the client sends can change {name}");
+        }
+    }
 
     /// <summary>False for the modes of a transaction, and for the names with which the node passes its own state.</summary>
     public static bool IsResetByAll(string name) =>

@@ -351,7 +351,7 @@ internal sealed class SessionState(SqlSession session, string? signedIn = null)
     {
         foreach (var (name, given) in changes)
         {
-            var value = DumpQuotes.TryRead(name, given, this)
+            var value = DumpQuotes.TryRead(name, given, Changed)
                 ?? SessionSettings.Read(name, name == SessionTimes.DateStyle ? WholeDateStyle(given) : given);
             if (name is SessionSettings.Optimistic or SessionSettings.Levels && Block.IsExplicit)
             {

@@ -14,7 +14,7 @@ namespace OrleansGeo.Sql;
 /// committed nothing, so it is 40001.
 /// </para>
 /// </summary>
-internal sealed class StepDispatcher(SqlServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
+internal sealed class StepDispatcher(SessionServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
 {
     private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
 
@@ -430,7 +430,7 @@ internal sealed class StepDispatcher(SqlServices sql, RequestState scope, Execut
     private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
         request.Database,
         queries is [] && end is SqlStepEnd.Commit or SqlStepEnd.None
-            ? CommitSettings.StatementsOf(state)
+            ? CommitSettings.StatementsOf(state.Session.User, state.Changed)
             : ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(queries, static query => query.Sql)),
         new(handle.Id, state.Block.Steps, _core.Host.Self.Id.Value, end)
         {

@@ -50,7 +50,7 @@ internal static class StatementTable
     // As in PostgreSQL, a statement that has always failed has no row. Queries divide by the calls.
     private static async Task<IEnumerable<StatementFigures>> ReadAsync(LiveReads reads)
     {
-        var (core, request) = (reads.Run.Core, reads.Run.Request.Whole);
+        var (core, request) = (reads.Core, reads.Request);
         long? only = request.Sql.Rights.Everywhere >= RightLevel.Read ? null : StatementStatistics.IdOf(core.View, request.Database) ?? -1;
         var all = await ClusterStatements.ReadAsync(core, reads.Nodes, only);
         HashSet<long> existing = [0, .. core.View.Databases.Values.Select(static database => database.Id)];

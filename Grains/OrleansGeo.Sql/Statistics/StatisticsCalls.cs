@@ -7,12 +7,12 @@ namespace OrleansGeo.Sql;
 /// <summary>Computes the <see cref="StatisticsFunctions"/> for one statement, on the gateway's thread.</summary>
 internal sealed class StatisticsCalls(LiveReads reads)
 {
-    private readonly ExecuteSql _request = reads.Run.Request.Whole;
+    private readonly ExecuteSql _request = reads.Request;
     private readonly Dictionary<long, TableBytes> _sizes = [];
 
-    private CatalogSnapshot Catalog => field ??= new(reads.Run.Scope.View, _request.Database, _request.Sql.Rights)
+    private CatalogSnapshot Catalog => field ??= new(reads.Scope.View, _request.Database, _request.Sql.Rights)
     {
-        Path = SessionSettings.PathOf(_request.Sql.Connection, DatabaseSchemas.In(reads.Run.Scope.View, _request.Database)),
+        Path = SessionSettings.PathOf(_request.Sql.Connection, DatabaseSchemas.In(reads.Scope.View, _request.Database)),
     };
 
     public static async Task<SqlValue> CallAsync(LiveReads reads, GatewayFunction function, SqlValue[] arguments) =>
@@ -37,13 +37,13 @@ internal sealed class StatisticsCalls(LiveReads reads)
 
     private async Task<long?> MeasureRelationAsync(string function, long oid)
     {
-        var relation = await reads.Run.Core.Host.ScanBesideAsync(() => Catalog.Objects.RelationsByOid.GetValueOrDefault(oid));
+        var relation = await reads.Core.Host.ScanBesideAsync(() => Catalog.Objects.RelationsByOid.GetValueOrDefault(oid));
         if ((relation as CatalogTable ?? (relation as CatalogIndex)?.Table)?.Info is not { } table)
         {
             return relation is null ? null : 0;
         }
 
-        await MeasureAsync([table], () => StoredSizes.TablesOf(reads.Run.Scope.View, _request.Database));
+        await MeasureAsync([table], () => StoredSizes.TablesOf(reads.Scope.View, _request.Database));
         var size = _sizes[table.Id];
         return (relation, function) switch
         {
@@ -59,7 +59,7 @@ internal sealed class StatisticsCalls(LiveReads reads)
 
     private async Task<long?> MeasureDatabaseAsync(string database)
     {
-        var view = reads.Run.Scope.View;
+        var view = reads.Scope.View;
         Require(new(RightLevel.Read, database));
         if (StatementStatistics.IdOf(view, database) is null)
         {
@@ -80,7 +80,7 @@ internal sealed class StatisticsCalls(LiveReads reads)
         }
 
         TableDescriptor[] tables = [.. needed.Concat(_sizes.Count == 0 ? [] : others()).DistinctBy(static table => table.Id)];
-        foreach (var (table, size) in tables.Zip(await StoredSizes.MeasureAsync(reads.Run.Core, reads.Nodes, tables)))
+        foreach (var (table, size) in tables.Zip(await StoredSizes.MeasureAsync(reads.Core, reads.Nodes, tables)))
         {
             _sizes.TryAdd(table.Id, size);
         }
@@ -95,7 +95,7 @@ internal sealed class StatisticsCalls(LiveReads reads)
         var database = oid == 0 ? allowed : DatabaseWith(oid);
         var needed = new StoreRight(RightLevel.Admin, database ?? allowed);
         var outcome = _request.Sql.Rights.Include(_request.Database, needed) ? ChangeEntry.Ok : StoreRight.RefusalCode;
-        reads.Run.Core.Log?.Changed(new("resetStatements", needed.Database ?? "*", outcome, reads.Run.Scope.Options.Source));
+        reads.Core.Log?.Changed(new("resetStatements", needed.Database ?? "*", outcome, reads.Scope.Options.Source));
         Require(needed);
         if (user is 0 or BuiltInObjects.RoleOid && (oid == 0 || database is not null))
         {

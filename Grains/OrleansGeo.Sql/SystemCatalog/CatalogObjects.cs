@@ -133,7 +133,7 @@ internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
         var names = new List<string>();
         foreach (var element in Elements)
         {
-            var (part, name) = (IndexExpressions.BindPart(element, spec, table.Spec), IndexElements.NameOf(element, table.Spec));
+            var (part, name) = (IndexExpressions.BindPart(element, spec, table.Spec), DefinitionNames.OfIndexPart(element, table.Spec));
             names.Add(DefinitionNames.Numbered(number => name + number, names.Contains));
             yield return new(this, names.Count, names[^1], part?.Type ?? table.ColumnOf(IndexSpec.ColumnOf(element)).Type);
         }

@@ -10,16 +10,14 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal static class DumpQuotes
 {
-    public const string Setting = "quote_all_identifiers";
-
     // These can be names without quotes, but are also parts of types and expressions.
     private static readonly FrozenSet<string> s_syntax = Identifiers.Words("""
         at day double escape hour minute month operator second unknown varying without year zone
         """);
 
     /// <summary>Returns the value that a SET of a dump gives to the setting; null for any other SET.</summary>
-    public static string? TryRead(string name, string? value, SessionState state) =>
-        name == Setting && value is not null && DumpCatalog.IsWantedBy(state.Changed) ? SettingForms.ReadFlag(value) : null;
+    public static string? TryRead(string name, string? value, ImmutableSortedDictionary<string, string> settings) =>
+        name == SessionSettings.QuotesAll && value is not null && DumpCatalog.IsWantedBy(settings) ? SettingForms.ReadFlag(value) : null;
 
     /// <summary>Quotes the names of a generated text, whose keywords are in capitals.</summary>
     public static string InGenerated(string text) => Quote(text, word => !char.IsAsciiLetterUpper(text[word.Offset]));

@@ -1,3 +1,4 @@
+using OrleansGeo.Requests;
 using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Sql.Planning.Catalog;
 
@@ -11,13 +12,17 @@ internal sealed record LiveTable(Func<LiveReads, Task<SystemTable>> LoadAsync) :
 /// The answers of running nodes to one statement. Each source is read once, so all its scans and functions see the same state. Used on the
 /// gateway's thread.
 /// </summary>
-internal sealed class LiveReads(PartRun run)
+internal sealed class LiveReads(GatewayServices core, RequestState scope, ExecuteSql request)
 {
     private readonly Dictionary<Delegate, Task> _sources = [];
 
-    public PartRun Run => run;
+    public GatewayServices Core => core;
 
-    public NodePoll Nodes { get; } = new(run.Core, run.Scope);
+    public RequestState Scope => scope;
+
+    public ExecuteSql Request => request;
+
+    public NodePoll Nodes { get; } = new(core, scope);
 
     /// <summary>A warning for each region and reason by which the result lacks nodes.</summary>
     public IEnumerable<string> Warnings => Reports.MissingNode.Describe(Nodes.Missing);

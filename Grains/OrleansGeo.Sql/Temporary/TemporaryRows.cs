@@ -161,7 +161,7 @@ internal sealed class TemporaryRows
 
     private int PositionOf(Key key)
     {
-        StepErrors.Require(_pages.Count == 0 ? TemporaryRoutes.Unreachable : null);
+        SqlErrors.ThrowIf(_pages.Count == 0 ? TemporaryRoutes.Unreachable : null);
         var position = _pages.BinarySearch(new(key), s_byFirst);
         return position < 0 ? ~position - 1 : position;
     }

@@ -14,14 +14,12 @@ internal sealed class TemporarySessions
 
     private readonly GatewayServices _core;
     private readonly OpenConnections _connections;
-    private readonly Dictionary<string, TemporaryStore> _byFirstSchema = new(StringComparer.Ordinal);
+    private readonly TemporaryStores _stores;
 
-    public TemporarySessions(GatewayServices core, OpenConnections connections)
+    public TemporarySessions(GatewayServices core, OpenConnections connections, TemporaryStores stores)
     {
-        (_core, _connections) = (core, connections);
-        connections.OnClosed = Close;
-        core.Temporary.AnswerAsync = use =>
-            Find(use.Schema)?.AnswerPeerAsync(use.Table, use.Operation) ?? Task.FromResult<RangeOutcome>(new RangeOutcome.NoReplica());
+        (_core, _connections, _stores) = (core, connections, stores);
+        connections.OnClosed = connection => stores.Close(connection.Temporary);
     }
 
     /// <summary>Discards what a session can no longer use, unless it has an open transaction.</summary>
@@ -62,12 +60,6 @@ internal sealed class TemporarySessions
     public bool KeepsHere(RequestState scope) =>
         scope.Whole.Temporary is TemporaryStore store && (store.HasRecords || _core.View.Version < ClusterVersion.Fourth);
 
-    /// <summary>Returns the temporary objects of the session with some settings; null if it has no store.</summary>
-    public ITemporaryTables? Find(ImmutableSortedDictionary<string, string> settings) =>
-        TemporarySchema.Of(settings) is not { Name: var schema } || !TemporaryNames.IsInSession(schema) ? null
-        : TemporaryNames.NodeOf(schema) == _core.Host.Self.Id.Value ? Find(schema)
-        : new RemoteTemporaryTables(_core, schema);
-
     /// <summary>Call it before a change of the schema that the caller may make.</summary>
     /// <exception cref="SqlException">It creates a temporary table, which the connection cannot have.</exception>
     public void Admit(RequestState scope, SessionState state, string database, SessionAction.Define define)
@@ -100,7 +92,7 @@ internal sealed class TemporarySessions
         {
             var first = TemporaryNames.FirstOf(known?.Name ?? TemporaryNames.FirstSchema(self, _core.RandomId().AsSpan(..RandomBytes)));
             var memory = _core.Memory.OpenKept(connection.Source?.Caller);
-            scope.Whole.Temporary = connection.Temporary = _byFirstSchema[first] = new(_core, connection.Database, first, memory);
+            scope.Whole.Temporary = connection.Temporary = _stores.Open(connection.Database, first, memory);
         }
 
         if (_core.View.Version < ClusterVersion.Fourth && state.Block.Transaction is { } transaction && transaction.Node != self)
@@ -117,17 +109,6 @@ internal sealed class TemporarySessions
         }
     }
 
-    private TemporaryStore? Find(string schema) => _byFirstSchema.GetValueOrDefault(TemporaryNames.FirstOf(schema));
-
     private OpenConnection? ConnectionOf(SessionState state) =>
         state.Session.Link is { } link && _connections.Find(link.Pid) is { } found && found.Link == link ? found : null;
-
-    private void Close(OpenConnection connection)
-    {
-        if (connection.Temporary is { } store)
-        {
-            store.KeepOnly([]);
-            _byFirstSchema.Remove(store.Schema);
-        }
-    }
 }

@@ -18,13 +18,13 @@ internal static class TemporaryStatements
         && (name.Schema?.Text ?? path.Listed.FirstOrDefault()) is { } schema && path.MeansTemporary(schema);
 
     /// <summary>True if a statement must be a step of a block, where its plan decides which right it needs.</summary>
-    public static bool NeedsBlock(SystemView view, string database, SqlSession session, SessionAction.Define define)
+    public static bool NeedsBlock(SystemView view, string database, SqlSession session, DefinitionStatement statement, SqlText text)
     {
-        var (statement, connection) = (define.Statement, define.Sql.Connection);
+        var connection = text.Connection;
 
         // A script drops its temporary table before it creates it, also if its caller may drop no other.
         if (Creates(statement, SessionSettings.PathOf(connection, DatabaseSchemas.In(view, database)))
-            || (DropsIfExists(statement) && !define.Sql.Rights.Include(database, new(RightLevel.Admin, database))))
+            || (DropsIfExists(statement) && !text.Rights.Include(database, new(RightLevel.Admin, database))))
         {
             return true;
         }
@@ -35,7 +35,7 @@ internal static class TemporaryStatements
         }
 
         // For a permanent table, these statements must run outside of a transaction.
-        if (!session.MayHaveDraft && (statement.IsConcurrent || DefinitionRunner.MovesTable(statement)))
+        if (!session.MayHaveDraft && (statement.IsConcurrent || DdlRules.MovesTable(statement)))
         {
             return view.Databases.GetValueOrDefault(database) is { } record && TargetsOf(statement).Any(name =>
                 new DefinitionCatalog(record.Spec, view) { Connection = connection }.Resolve(name) is { } stored

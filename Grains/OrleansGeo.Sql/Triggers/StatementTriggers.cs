@@ -76,7 +76,7 @@ internal sealed class StatementTriggers(PartRun run, PreparedQuery query, QueryC
         if (!handle.IsNull && RowHandles.KeyOf(handle) is var key && RowMapper.TryKey(table, key, out var name) is null
             && new RowLocations(table, key, name).Places.Any(calls.HaveWritten))
         {
-            throw new StoreFailedException(SqlErrors.OfRefusal(TriggerErrors.ChangedTwice(table)));
+            throw new StoreFailedException(RowErrors.OfRefusal(TriggerErrors.ChangedTwice(table)));
         }
     }
 }

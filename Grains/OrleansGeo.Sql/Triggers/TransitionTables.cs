@@ -19,10 +19,16 @@ internal sealed record TransitionNames(TableDescriptor Table, string? Old, strin
         return new(Oid: 0, Schema: "", name, [.. columns], ShowsDefinitions: false, Read) { HasFewRows = true };
 
         IEnumerable<SqlValue[]> Read(EvaluationContext context, ImmutableArray<int> positions, SystemKeyValue? _) =>
-            ((PartBinding)context.Session!).Transitions!.Rows.Select(change => isNew ? change.Next! : change.Old!)
+            ((ITransitionSource)context.Session!).Transitions!.Rows.Select(change => isNew ? change.Next! : change.Old!)
                 .Select(row => positions.Select(position => row[shown[position].Index]).ToArray());
     }
 }
 
 /// <summary>The transition tables of one call of a trigger. Their rows have all columns.</summary>
 internal sealed record TransitionTables(TransitionNames Names, IReadOnlyList<(SqlValue[]? Old, SqlValue[]? Next)> Rows) : ITransitionTables;
+
+/// <summary>The session of a statement, as far as it has the transition tables of the running trigger.</summary>
+internal interface ITransitionSource
+{
+    TransitionTables? Transitions { get; }
+}

@@ -1,4 +1,5 @@
 using OrleansGeo.Schema;
+using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
@@ -51,11 +52,11 @@ internal static class StoredViews
     /// <summary>
     /// True if a plan has a view, but reads and writes none of its tables. No range would then refuse a node that has missed a change.
     /// </summary>
-    public static bool NeedPresentCatalog(StoreCatalog catalog, PartPlan plan)
+    public static bool NeedPresentCatalog(StoreCatalog catalog, ImmutableArray<PreparedQuery> queries, CalledRoutines? routines)
     {
         foreach (var (_, record) in catalog.Named)
         {
-            if (record is { Spec.Kind: RecordKind.View } && !UsesTableOf(record, catalog, plan))
+            if (record is { Spec.Kind: RecordKind.View } && !UsesTableOf(record, catalog, queries, routines))
             {
                 return catalog.Past is null && !PlantedBug.Is(BugTrustsViewWithoutTables);
             }
@@ -64,11 +65,12 @@ internal static class StoredViews
         return false;
     }
 
-    private static bool UsesTableOf(TableDescriptor view, StoreCatalog catalog, PartPlan plan)
+    private static bool UsesTableOf(
+        TableDescriptor view, StoreCatalog catalog, ImmutableArray<PreparedQuery> queries, CalledRoutines? routines)
     {
-        var used = plan.Queries.SelectMany(static query => query.Plan.Descendants())
+        var used = queries.SelectMany(static query => query.Plan.Descendants())
             .Select(static node => (node as ScanNode)?.Table ?? (node as InsertNode)?.Table).OfType<SqlTable>()
-            .Select(StoreCatalog.InfoOf).Concat(plan.Routines?.Tables ?? []).Select(static table => table.Identity).ToHashSet();
+            .Select(StoreCatalog.InfoOf).Concat(routines?.Tables ?? []).Select(static table => table.Identity).ToHashSet();
         return ObjectGraph.Of(catalog.View, view.Database).SourcesOf(view).Exists(source => used.Contains(source.Identity));
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ConstraintModes(PartRun run, PreparedQuery query)
         catch (SqlException)
         {
             // Other nodes may know a newer definition already.
-            StepErrors.Require(
+            SqlErrors.ThrowIf(
                 await run.Core.RefreshSystemAsync(run.Scope) ?? await TableWait.AwaitPublicationAsync(run.Core, run.Scope, _database));
             return await FindInAsync(run.Scope.View);
         }

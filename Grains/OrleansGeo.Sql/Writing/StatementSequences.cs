@@ -90,7 +90,7 @@ internal sealed class StatementSequences(PartRun run, TransactionAccess? transac
         return (last, isCalled);
     }
 
-    private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
+    private static StoreFailedException Refused(GeoError error) => new(RowErrors.OfRefusal(error));
 
     private static void Require(GeoError? error)
     {

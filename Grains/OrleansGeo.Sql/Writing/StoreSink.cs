@@ -34,7 +34,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
     {
         if (statements.Large is null)
         {
-            StepErrors.Require(await OnGatewayAsync(() => transaction!.CheckSizeAsync(run, changes.Count, bytes)));
+            SqlErrors.ThrowIf(await OnGatewayAsync(() => transaction!.CheckSizeAsync(run, changes.Count, bytes)));
             return false;
         }
 
@@ -209,13 +209,13 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
 
     private TransactionAccess Unobstructed()
     {
-        StepErrors.Require(statements.Obstacle());
+        SqlErrors.ThrowIf(statements.Obstacle());
         return transaction!;
     }
 
     private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) => thread.OnGatewayAsync(() =>
     {
-        StepErrors.Require(statements.Obstacle());
+        SqlErrors.ThrowIf(statements.Obstacle());
         return work();
     });
 }

@@ -79,7 +79,7 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
     {
         if (value.IsNull && !described.Columns[position].IsNullable)
         {
-            throw new StoreFailedException(SqlErrors.NullIn(Table, position));
+            throw new StoreFailedException(RowErrors.NullIn(Table, position));
         }
 
         return _layout.Types[position].Store(value);
@@ -152,6 +152,6 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
 
         // SQL repeats a statement after a conflict, and so do its clients.
         throw new StoreFailedException(
-            SqlErrors.OfRefusal(_layout.Regions?.AsFinalIfDropped(error, prepared.Plan.DatabaseRegions) ?? error));
+            RowErrors.OfRefusal(_layout.Regions?.AsFinalIfDropped(error, prepared.Plan.DatabaseRegions) ?? error));
     }
 }

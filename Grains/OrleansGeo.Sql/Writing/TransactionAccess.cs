@@ -289,7 +289,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         if (!isDeferred
             && await Enforcer.CheckDeferredAsync(_scope, _state, key => keys?.Contains(ForeignKeyName.Of(key)) != false) is { } fault)
         {
-            throw new StoreFailedException(SqlErrors.OfRefusal(fault.Whole));
+            throw new StoreFailedException(RowErrors.OfRefusal(fault.Whole));
         }
     }
 
@@ -343,7 +343,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         var fault = await enforcer.EnforceAsync(_scope, _state, _caller, isStatement: true, mayDefer);
         if ((fault?.Whole ?? await LockEntriesAsync()) is { } error)
         {
-            throw new StoreFailedException(SqlErrors.OfRefusal(error));
+            throw new StoreFailedException(RowErrors.OfRefusal(error));
         }
 
         Snapshot?.RequireCascadesSeen(firstCascaded);
@@ -413,7 +413,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
 
     private StoreFailedException RefusalOf(GeoError error, StepWrite? write) => error.Kind == GeoErrorKind.NotFound && HasAssumed
         ? WrongAssumption()
-        : new(SqlErrors.OfRefusal(error, write));
+        : new(RowErrors.OfRefusal(error, write));
 
     private IEnumerable<Key> PlacesOf(StepWrite[] writes) =>
         writes.SelectMany(write => write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places);
@@ -483,7 +483,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         error ??= HasReadTooMuch || RowRemoval.IsBatchFull(_scope) ? OpenTransactionErrors.Conflict("the attempt has read enough") : null;
         if (error is not null)
         {
-            throw new StoreFailedException(SqlErrors.OfRefusal(error));
+            throw new StoreFailedException(RowErrors.OfRefusal(error));
         }
     }
 }

@@ -275,7 +275,7 @@ internal sealed class WriteAttempts(PartRun run)
         var (at, answer, error) = await transaction.CommitAsync(name, anchor);
         if (LockErrors.IsUnavailable(error) && name.IsSome && outcome.Error is null)
         {
-            return await RecordAsync(SqlErrors.OfRefusal(error!));
+            return await RecordAsync(RowErrors.OfRefusal(error!));
         }
 
         if (LockErrors.IsDeadlock(error))
@@ -286,7 +286,7 @@ internal sealed class WriteAttempts(PartRun run)
         if (error is not null)
         {
             _conflict = error;
-            return TransactionAccess.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error));
+            return TransactionAccess.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(RowErrors.OfRefusal(error));
         }
 
         // This attempt may find its own record, which can lack the results.

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -5,6 +6,13 @@ namespace OrleansGeo.Sql;
 /// <summary>Checks the names of columns, and generates those of constraints and indexes as PostgreSQL does.</summary>
 internal static class DefinitionNames
 {
+    /// <summary>Returns the name that a part of a stored index gives to its column of that index.</summary>
+    public static string OfIndexPart(string element, TableSpec table) =>
+        IndexExpressions.TextOf(element) is { } text ? OfIndexExpression(text, table) : IndexSpec.ColumnOf(element);
+
+    public static string OfIndexExpression(string text, TableSpec table) =>
+        SchemaExpressions.NameOfIndexPart(text, [.. table.Columns.Select(static column => column.Name)]);
+
     public static string CheckedColumn(Identifier name)
     {
         if (name.Text is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid")

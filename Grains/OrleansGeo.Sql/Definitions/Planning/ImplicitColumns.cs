@@ -6,6 +6,12 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal static class ImplicitColumns
 {
+    /// <summary>The name of the region column that REST and the SDK use too.</summary>
+    public const string Region = "region";
+
+    /// <summary>CockroachDB's name, for tables in which the usual one means something else.</summary>
+    public const string OtherRegion = "crdb_region";
+
     /// <summary>True for such a column. A restored table does not record its earlier region columns, so their names count too.</summary>
     public static bool IsImplicit(TableDescriptor table, ColumnSpec column) => column.Hidden
         && (HasGeneratedName(column) || (table.Spec.Locality as TableLocality.RegionalByRow)?.Column == column.Name
@@ -20,9 +26,9 @@ internal static class ImplicitColumns
         }
 
         return PrimaryKeys.IsRowId(column) ? PrimaryKeys.NewRowId(isTaken).Name
-            : DefinitionNames.Numbered(static number => RegionColumns.Other + number, isTaken);
+            : DefinitionNames.Numbered(static number => OtherRegion + number, isTaken);
     }
 
     private static bool HasGeneratedName(ColumnSpec column) =>
-        PrimaryKeys.IsRowId(column) || column is { Hidden: true, Name: RegionColumns.Usual or RegionColumns.Other };
+        PrimaryKeys.IsRowId(column) || column is { Hidden: true, Name: Region or OtherRegion };
 }

@@ -12,10 +12,6 @@ internal sealed class IndexElements(TableDraft table)
     // The text as it was written gives its name to its element, also if its call was replaced.
     private readonly Dictionary<string, string> _written = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the name that a part of a stored index gives to its column of that index.</summary>
-    public static string NameOf(string element, TableSpec table) =>
-        IndexExpressions.TextOf(element) is { } text ? NameOfText(text, table) : IndexSpec.ColumnOf(element);
-
     /// <summary>Returns the element of <see cref="IndexSpec.Columns"/> for a part.</summary>
     public string ElementOf(IndexColumnSyntax part)
     {
@@ -46,7 +42,7 @@ internal sealed class IndexElements(TableDraft table)
 
     /// <summary>Does the same for a result of <see cref="ElementOf"/>.</summary>
     public string NameOf(string element) =>
-        _written.TryGetValue(element, out var text) ? NameOfText(text, table.Spec) : IndexSpec.ColumnOf(element);
+        _written.TryGetValue(element, out var text) ? DefinitionNames.OfIndexExpression(text, table.Spec) : IndexSpec.ColumnOf(element);
 
     /// <summary>Completes an index whose parts are results of <see cref="ElementOf"/>.</summary>
     public IndexSpec WithExpressions(IndexSpec index, WrittenExpression? predicate)
@@ -62,9 +58,6 @@ internal sealed class IndexElements(TableDraft table)
             Functions = [.. _binder.Functions.Select(static one => new ObjectUse(one.Record, one.Part, UserKind.Index)).Distinct()],
         };
     }
-
-    private static string NameOfText(string text, TableSpec table) =>
-        SchemaExpressions.NameOfIndexPart(text, [.. table.Columns.Select(static column => column.Name)]);
 
     // Entries have the order of "C" whenever the collation of their column is deterministic.
     private static bool Fits(SqlType own, SqlType indexed) =>

@@ -95,7 +95,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
 
         return index with
         {
-            Name = table.NewIndexName(index.Role, index.Columns.Select(one => IndexElements.NameOf(one, Spec)).Concat(index.Storing)),
+            Name = table.NewIndexName(
+                index.Role, index.Columns.Select(one => DefinitionNames.OfIndexPart(one, Spec)).Concat(index.Storing)),
             Storing = [.. index.Storing.Except(table.Spec.PrimaryKey)],
             Comment = null,
             ConstraintComment = null,

@@ -118,7 +118,8 @@ internal sealed class LocalityPlanner(TableSteps steps)
 
     private string NameImplicitColumn(int offset)
     {
-        var name = _table.FindColumn(RegionColumns.Usual) is { } usual && !IsLeftOver(usual) ? RegionColumns.Other : RegionColumns.Usual;
+        var name = _table.FindColumn(ImplicitColumns.Region) is { } usual && !IsLeftOver(usual) ? ImplicitColumns.OtherRegion
+            : ImplicitColumns.Region;
         if (_table.FindColumn(name) is { } column)
         {
             if (!IsLeftOver(column))
@@ -129,9 +130,10 @@ internal sealed class LocalityPlanner(TableSteps steps)
             steps.DropColumn(name, cascades: false);
             steps.Plan.Notices.Add($"the hidden column \"{name}\" of the earlier locality is replaced by a new one");
         }
-        else if (name == RegionColumns.Other)
+        else if (name == ImplicitColumns.OtherRegion)
         {
-            steps.Plan.Notices.Add($"the column \"{RegionColumns.Usual}\" does not place the rows, but the hidden column \"{name}\" does");
+            steps.Plan.Notices.Add(
+                $"the column \"{ImplicitColumns.Region}\" does not place the rows, but the hidden column \"{name}\" does");
         }
 
         return name;

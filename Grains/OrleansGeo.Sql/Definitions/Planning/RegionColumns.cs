@@ -7,12 +7,6 @@ namespace OrleansGeo.Sql;
 /// <summary>Chooses and converts the column that has the region of each row.</summary>
 internal static class RegionColumns
 {
-    /// <summary>The name that REST and the SDK use too.</summary>
-    public const string Usual = "region";
-
-    /// <summary>CockroachDB's name, for tables in which the usual one means something else.</summary>
-    public const string Other = "crdb_region";
-
     private const string TypeName = "crdb_internal_region";
 
     public static bool IsRegionType(TypeSyntax type) =>
@@ -28,17 +22,18 @@ internal static class RegionColumns
                 SqlStates.UndefinedColumn, $"column \"{given.Text}\" named in REGIONAL BY ROW AS does not exist", given.Offset);
         }
 
-        var name = new Identifier(Usual, IsQuoted: true, locality.Offset);
-        if (Find(Other) is { } other)
+        var name = new Identifier(ImplicitColumns.Region, IsQuoted: true, locality.Offset);
+        if (Find(ImplicitColumns.OtherRegion) is { } other)
         {
             return other;
         }
 
-        if (Find(Usual) is { Computed: null, IsHidden: false } usual && !IsRegionType(usual.Type))
+        if (Find(ImplicitColumns.Region) is { Computed: null, IsHidden: false } usual && !IsRegionType(usual.Type))
         {
-            name = name with { Text = Other };
-            notices.Add($"the column \"{Usual}\" does not place the rows, but the hidden column \"{Other}\" does; "
-                + $"REGIONAL BY ROW AS {Usual} would use it");
+            name = name with { Text = ImplicitColumns.OtherRegion };
+            notices.Add($"the column \"{ImplicitColumns.Region}\" does not place the rows, "
+                + $"but the hidden column \"{ImplicitColumns.OtherRegion}\" does; "
+                + $"REGIONAL BY ROW AS {ImplicitColumns.Region} would use it");
         }
 
         return Find(name.Text) ?? new(name, new(TypeName, [], IsArray: false, name.Offset)) { IsHidden = true };

@@ -128,10 +128,10 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
     {
         if (request.Scope.Schema.Draft is null)
         {
-            StepErrors.Require(await core.RefreshSystemAsync(request.Scope));
+            SqlErrors.ThrowIf(await core.RefreshSystemAsync(request.Scope));
         }
 
-        StepErrors.Require(await TableWait.AwaitPublicationAsync(core, request.Scope, database));
+        SqlErrors.ThrowIf(await TableWait.AwaitPublicationAsync(core, request.Scope, database));
         return request.Scope.View;
     }
 
@@ -164,7 +164,7 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
             throw SqlErrors.ReadOnly(statement.Offset);
         }
 
-        StepErrors.Require(DefinitionRunner.RefusalOf(request, statement));
+        SqlErrors.ThrowIf(DefinitionRunner.RefusalOf(request, statement));
         foreach (var database in statement.Databases.Where(static name => name.Text != CatalogSnapshot.DefaultDatabase))
         {
             await _calls.ReadAsync(new GetDatabase(QualifiedNames.PartOf(database.Text)));

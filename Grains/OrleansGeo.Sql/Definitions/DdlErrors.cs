@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql;
 
-/// <summary>Converts the errors of the steps of a statement.</summary>
-internal static class StepErrors
+/// <summary>Converts the errors with which the catalog refuses the changes of a statement.</summary>
+internal static class DdlErrors
 {
     /// <summary>True if the catalog has refused a step, so that a repetition would fail too.</summary>
     public static bool IsRefusal(GeoError error) =>
@@ -17,15 +17,6 @@ internal static class StepErrors
         return new(new(
             GeoErrorKind.OutcomeUnknown, "outcome-unknown", detail, RetryAfterMs: 100,
             Facts: operation is null ? facts : facts.Add("operation", operation)));
-    }
-
-    /// <summary>Throws an error of the store, unless it is null.</summary>
-    public static void Require(GeoError? error)
-    {
-        if (error is not null)
-        {
-            throw new StoreFailedException(error);
-        }
     }
 
     // Most mistakes are found while planning. The store finds those about regions, and those that a concurrent change has caused.
