@@ -6,6 +6,7 @@ using OrleansGeo.Schema;
 using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Schema.Services;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Sessions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Hosting;

@@ -4,6 +4,7 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Sessions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Hosting;

@@ -1,7 +1,7 @@
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Plans;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>Reads the spans of one read of a plan with a fragment, and decodes their stored rows beside the gateway's thread.</summary>
 internal sealed class FragmentCursor

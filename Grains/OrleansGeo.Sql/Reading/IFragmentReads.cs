@@ -1,4 +1,4 @@
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>
 /// The optional part of an <see cref="IStoreReads"/> that sends fragments and returns rows in their stored form. Runs on the gateway's

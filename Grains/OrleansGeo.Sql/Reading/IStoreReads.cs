@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>The search for the row with a key or a unique value.</summary>
 /// <param name="Table">The table.</param>

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>Reads the row with one key or unique value in its stored form, and decodes only the columns that the statement needs.</summary>
 internal sealed class KeyCursor(TableRead read, RowIndex? index, QueryThread thread, IStoreReads reads, EvaluationContext context)

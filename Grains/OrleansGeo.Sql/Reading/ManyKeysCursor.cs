@@ -1,6 +1,7 @@
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>
 /// Reads the rows with some primary keys, as <see cref="KeyCursor"/> reads one. It begins with few keys at once, and takes more if their

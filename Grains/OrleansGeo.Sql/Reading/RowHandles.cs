@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>The values that identify stored rows for a statement that writes. They have the exact key, which SQL may see rounded.</summary>
 internal static class RowHandles

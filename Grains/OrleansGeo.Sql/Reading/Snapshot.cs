@@ -1,4 +1,4 @@
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>
 /// Reads the tables of one request at one timestamp. Runs on the gateway's thread.

@@ -1,6 +1,7 @@
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>
 /// Reads the spans of one read of a plan, beside the gateway's thread: through a <see cref="FragmentCursor"/> if it can, else by keys or in

@@ -1,8 +1,9 @@
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>Translates the read of a plan into the fragments of its partitions.</summary>
 internal sealed class StoreFragments

@@ -1,9 +1,10 @@
 using System.Runtime.InteropServices;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Reading;
 
 /// <summary>Translates the read of a plan into scans of the store that do not overlap.</summary>
 internal sealed class StoreScans

@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Reading;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>
 /// Runs statements that are a whole transaction: a request of REST, or one statement of a connection without BEGIN. If their rows are in

@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Reading;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>Runs one statement of an <see cref="OpenBlock"/>. A statement that fails leaves no writes and no locks.</summary>
 internal sealed class BlockRunner(SqlServices sql, OpenBlock block, RequestState scope, SqlText text)

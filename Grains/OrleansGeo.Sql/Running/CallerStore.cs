@@ -1,7 +1,7 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>The store as the caller of SQL may use it. So a statement needs the right of the request of REST with its effect.</summary>
 internal sealed class CallerStore(IGeoStore store, ExecuteSql request, RequestSource? source, IRequestLog? log) : GuardedStore(store)

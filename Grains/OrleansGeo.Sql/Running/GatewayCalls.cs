@@ -1,4 +1,6 @@
-namespace OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
+
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>Computes each <see cref="GatewayFunction"/> for one execution of statements, on the gateway's thread.</summary>
 internal sealed class GatewayCalls(PartRun run, RequestRun statement)

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Sql;
+using OrleansGeo.Sql.Reading;
+
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>Runs a statement of a function or trigger whose calling statement has no open transaction.</summary>
 /// <param name="sql">The parts of SQL.</param>

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>The transaction of several requests to which a statement belongs.</summary>
 internal enum BlockKind

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Sql;
+using OrleansGeo.Sql.Reading;
+
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>All that the attempts of this node at one transaction share.</summary>
 /// <param name="Sql">The parts of SQL.</param>

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Sql;
+using OrleansGeo.Sql.Reading;
+
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>
 /// Executes statements that only read, in the cheapest way that gives them one timestamp. A <see cref="Snapshot"/> for several calls asks

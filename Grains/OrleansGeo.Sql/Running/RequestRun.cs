@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Explaining;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Reading;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>One execution of the statements of a transaction, which collects their rows.</summary>
 internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, IQueryHost, IOwnRowVersion, IReadMeter

@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Syntax;
 using Settings = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>The settings of a <see cref="SessionContext"/> at one moment, with the changes that have led to them.</summary>
 internal readonly record struct SessionMark(Settings Settings, ImmutableArray<SqlSettingChange> Changes);

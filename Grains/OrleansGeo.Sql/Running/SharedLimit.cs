@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>
 /// Limits what the running requests of a node hold together, and lets no caller take all of it. Requests that name no caller, such as

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>Estimates the memory that a query holds besides what its operators report, and for how long. Pure.</summary>
 internal struct StatementMemory

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Reading;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>
 /// Runs the queries and writes of SQL. A statement of a connection, of REST, of a function, of a trigger and of a DO passes the same

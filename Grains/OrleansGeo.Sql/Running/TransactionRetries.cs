@@ -1,4 +1,4 @@
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>Retries a transaction of which no client has seen anything.</summary>
 internal static class TransactionRetries

@@ -1,8 +1,9 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Running;
 
 /// <summary>Adds TRUNCATE to the audit log of the called node, which alone knows the caller: one entry for each table.</summary>
 internal sealed class TruncateAudit(Func<IRequestLog?> log)

@@ -1,6 +1,7 @@
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>The current statement of a batch, and the steps that it has passed. Pure.</summary>
 internal sealed class BatchCursor(SqlBatch batch)

@@ -1,6 +1,8 @@
+using OrleansGeo.Sql.Definitions;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// Decides what one batch of a connection does. <see cref="Next"/> returns an action, and the node reports its outcome before it asks

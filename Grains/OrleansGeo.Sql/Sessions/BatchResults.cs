@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>Collects the answer to a batch. Pure.</summary>
 internal sealed class BatchResults(SqlBatch batch)

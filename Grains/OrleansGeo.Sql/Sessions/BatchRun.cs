@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Definitions;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>Executes one batch of a connection on the called node, by performing the actions of its <see cref="BatchMachine"/>.</summary>
 internal sealed class BatchRun(SessionServices sql, RequestState scope, ExecuteSqlBatch request)

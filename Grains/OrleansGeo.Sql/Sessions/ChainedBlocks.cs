@@ -1,6 +1,6 @@
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>The rules of AND CHAIN, which begins a block with the modes of the one that ends. Pure.</summary>
 internal static class ChainedBlocks

@@ -1,12 +1,14 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>Tells the types of the parameters and of the result of a statement, without executing it.</summary>
-internal sealed class Descriptions(SessionServices sql)
+internal sealed class Descriptions(SqlServices sql)
 {
     /// <summary>Returns the oids of the types that a PREPARE declares.</summary>
     /// <exception cref="SqlException">A type does not exist.</exception>
@@ -19,7 +21,7 @@ internal sealed class Descriptions(SessionServices sql)
     /// <summary>Unless a client asks, the parameters of a PREPARE are the types that it declares.</summary>
     public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request, bool isOfClient)
     {
-        scope.Whole.Temporary ??= sql.Temporary.Find(request.Session.Settings);
+        scope.Whole.Temporary ??= sql.TemporaryStores.Find(request.Session.Settings);
         try
         {
             var timeout = SessionSettings.StatementTimeoutOf(new SessionState(request.Session).Changed);

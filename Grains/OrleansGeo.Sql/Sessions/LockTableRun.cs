@@ -1,8 +1,10 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// Executes one LOCK TABLE. The transaction closes the tables, which keeps all others out. Until all nodes are upgraded, the block also

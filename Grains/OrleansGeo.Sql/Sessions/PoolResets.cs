@@ -1,7 +1,8 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// Executes the statements with which a pool resets a connection. Npgsql sends them before each use, and they cost more than a select by

@@ -1,8 +1,10 @@
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// Binds statements on the node of their session before they go to another region, where a restart would cost a round trip.

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// Executes PREPARE and DEALLOCATE, and binds EXECUTE. The link of the connection keeps only texts and types, so a prepared statement runs

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>Lets statements outlast the timeout of their batch, up to <c>statement_timeout</c>, until it is disposed.</summary>
 internal readonly struct Prolonging : IDisposable

@@ -1,6 +1,6 @@
 using OrleansGeo.Requests;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>Sends the steps of a session to the other node that has its open transaction.</summary>
 internal sealed class RemoteSteps(GatewayServices core)

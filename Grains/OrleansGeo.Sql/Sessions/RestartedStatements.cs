@@ -1,6 +1,7 @@
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// The statements of a batch that were left out after a <see cref="StatementRestart"/>. They are sent again, divided as their needs

@@ -1,6 +1,7 @@
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>The reason for a commit.</summary>
 internal enum CommitCause

@@ -1,7 +1,8 @@
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>A statement of a batch that its transaction executes.</summary>
 /// <param name="Command">The position of its command in the batch.</param>

@@ -1,6 +1,6 @@
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// SAVEPOINT, RELEASE and ROLLBACK TO. They change only the session; the open transaction learns of savepoints with its next step. Pure.

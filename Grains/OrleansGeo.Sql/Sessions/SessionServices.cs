@@ -1,7 +1,9 @@
 using OrleansGeo.Reports;
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Catalog;
+using OrleansGeo.Sql.Running;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>All parts of SQL in one gateway: those that run statements, and those that keep connections.</summary>
 internal sealed class SessionServices : SqlServices

@@ -1,7 +1,9 @@
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 using Settings = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>The settings and the block of a connection, and the statements that change only these. Pure.</summary>
 /// <param name="session">The state before a batch.</param>

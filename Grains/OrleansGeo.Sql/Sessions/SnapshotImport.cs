@@ -1,6 +1,6 @@
 using OrleansGeo.Sql.Planning.Syntax;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>Checks SET TRANSACTION SNAPSHOT. A snapshot is a timestamp, so its block then reads as with AS OF SYSTEM TIME.</summary>
 internal static class SnapshotImport

@@ -2,9 +2,11 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Reading;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Sql;
+namespace OrleansGeo.Sql.Sessions;
 
 /// <summary>
 /// Executes the queries and writes of a connection. A statement that is a whole transaction runs like a request of REST. Others are steps

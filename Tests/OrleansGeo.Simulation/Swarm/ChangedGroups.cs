@@ -2,6 +2,7 @@ using OrleansGeo.Expressions;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Simulation.Swarm;
 

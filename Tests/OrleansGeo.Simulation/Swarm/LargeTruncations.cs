@@ -1,5 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Simulation.Swarm;
 

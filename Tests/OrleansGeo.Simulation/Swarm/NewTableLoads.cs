@@ -1,6 +1,7 @@
 using OrleansGeo.Expressions;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Simulation.Swarm;
 

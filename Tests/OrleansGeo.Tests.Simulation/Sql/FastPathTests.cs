@@ -2,6 +2,7 @@ using OrleansGeo.Primitives;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Sessions;
 using OrleansGeo.Testing;
 using OrleansGeo.Tests.Simulation.Seeds;
 

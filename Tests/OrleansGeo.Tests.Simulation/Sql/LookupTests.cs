@@ -2,6 +2,8 @@ using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
+using OrleansGeo.Sql.Sessions;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Simulation.Cluster.SimSqlConnection;
 

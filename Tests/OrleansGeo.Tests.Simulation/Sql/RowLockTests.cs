@@ -1,6 +1,7 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Ranges;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;

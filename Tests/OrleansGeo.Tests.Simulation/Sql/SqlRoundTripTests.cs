@@ -1,5 +1,6 @@
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;

@@ -2,6 +2,8 @@ using System.Text.Json;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Reading;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 

@@ -2,6 +2,7 @@ using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 

@@ -1,7 +1,9 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Tests.Sql.Execution;
 

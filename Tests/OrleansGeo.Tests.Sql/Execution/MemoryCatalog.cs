@@ -1,8 +1,11 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
+using OrleansGeo.Sql.Definitions;
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Tests.Sql.Execution;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
 
 namespace OrleansGeo.Tests.Sql.Execution;
 

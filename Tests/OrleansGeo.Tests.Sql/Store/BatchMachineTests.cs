@@ -1,4 +1,6 @@
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
+using OrleansGeo.Sql.Sessions;
 
 namespace OrleansGeo.Tests.Sql.Store;
 

@@ -1,5 +1,6 @@
 using OrleansGeo.Sql;
 using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Sql.Sessions;
 
 namespace OrleansGeo.Tests.Sql.Store;
 

@@ -2,6 +2,7 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 
 namespace OrleansGeo.Tests.Sql.Store;
 

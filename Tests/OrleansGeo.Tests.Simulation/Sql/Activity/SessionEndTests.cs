@@ -2,6 +2,8 @@ using OrleansGeo.Localities;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
+using OrleansGeo.Sql.Sessions;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 using static OrleansGeo.Tests.Simulation.Sql.Activity.ActivityStory;

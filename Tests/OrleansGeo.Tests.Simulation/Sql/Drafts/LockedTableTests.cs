@@ -1,6 +1,8 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
+using OrleansGeo.Sql.Sessions;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;

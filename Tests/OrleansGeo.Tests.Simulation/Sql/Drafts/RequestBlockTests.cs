@@ -6,6 +6,7 @@ using OrleansGeo.Schema;
 using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;

@@ -1,5 +1,6 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Sql.Scripts;
 
 namespace OrleansGeo.Tests.Simulation.Sql.LargeWrites;

@@ -3,6 +3,7 @@ using OrleansGeo.Schema.Drafts;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Seeds;
 
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;

@@ -1,5 +1,6 @@
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Testing;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;

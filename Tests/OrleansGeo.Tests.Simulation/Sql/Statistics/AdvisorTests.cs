@@ -1,5 +1,6 @@
 using OrleansGeo.Reports;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
 
 namespace OrleansGeo.Tests.Simulation.Sql.Statistics;
 

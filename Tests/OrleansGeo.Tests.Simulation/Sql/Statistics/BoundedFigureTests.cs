@@ -1,6 +1,7 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Reports;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Tests.Simulation.Sql.Statistics;

@@ -1,0 +1,191 @@
+using OrleansGeo.Sql.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Definitions;
+
+/// <summary>Plans ALTER TABLE. As in PostgreSQL, the actions are executed by their kind, and not in the order of the text.</summary>
+internal sealed class AlterTablePlanner(TableSteps steps)
+{
+    private readonly TableDraft _table = steps.Table;
+    private readonly ColumnPlanner _columns = new(steps);
+    private readonly ConstraintPlanner _constraints = new(steps);
+
+    private SequencePlanner Sequences => new(_table.Catalog, _table.Context, steps.Plan);
+
+    private enum Pass
+    {
+        Drop,
+        Type,
+        AddColumn,
+        NotNull,
+        AddIndex,
+        Other,
+
+        // A rewrite replaces the steps of the earlier passes.
+        Restart,
+    }
+
+    public void Add(ImmutableArray<TableAction> actions)
+    {
+        if (actions.Any(LocalityPlanner.IsPlacement))
+        {
+            new LocalityPlanner(steps).Add(actions);
+            return;
+        }
+
+        if (actions.Any(static action => action is TableAction.DropColumn or TableAction.SetType))
+        {
+            TriggerPlanner.BindTexts(steps);
+        }
+
+        List<TableAction> all = [.. actions];
+        foreach (var pass in Enum.GetValues<Pass>())
+        {
+            if (pass == Pass.Restart)
+            {
+                steps.FinishRewrite();
+            }
+
+            var before = _table.Spec;
+            foreach (var action in all.FindAll(action => PassOf(action) == pass))
+            {
+                steps.Plan.Offset = action.Offset;
+                if (action is not TableAction.AddColumn add)
+                {
+                    Add(action);
+                }
+                else if (_columns.Add(add))
+                {
+                    all.AddRange(add.Constraints.Select(static one => new TableAction.AddConstraint(one) { Offset = one.Offset }));
+                }
+            }
+
+            if (pass == Pass.Type && all.Exists(static action => action is TableAction.SetType))
+            {
+                steps.FollowTypes(before);
+            }
+        }
+
+        steps.Finish();
+        FinishSequences(actions);
+    }
+
+    /// <summary>Gives the table another stored name. Unlike a rename by REST, it frees the former one at once.</summary>
+    public void Rename(string name)
+    {
+        var former = _table.Spec.Name;
+        if (TemporaryNames.IsTable(former) && !TemporaryNames.IsTable(name))
+        {
+            throw SqlException.Unsupported("moving a temporary table or sequence to another schema", steps.Plan.Offset);
+        }
+
+        // A type that is stored beside a sequence leaves the stored name free.
+        if (_table.Spec.Kind is RecordKind.Table or RecordKind.View && !SequenceObjects.Is(_table.Spec)
+            && _table.Catalog.RecordOfType(name) is not null)
+        {
+            throw TypeSteps.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, steps.Plan.Offset));
+        }
+
+        steps.Alter(new TableAlteration.Rename(name));
+        _table.Spec = _table.Spec with { Name = name };
+        steps.Alter(new TableAlteration.DropFormerName(former));
+    }
+
+    private static Pass PassOf(TableAction action) => action switch
+    {
+        TableAction.DropColumn or TableAction.DropConstraint or TableAction.DropIdentity or TableAction.SetDefault { Value: null }
+            or TableAction.SetNullable { IsNullable: true } or TableAction.DropExpression => Pass.Drop,
+        TableAction.SetType => Pass.Type,
+        TableAction.AddColumn => Pass.AddColumn,
+        TableAction.SetNullable => Pass.NotNull,
+        TableAction.AddConstraint { Constraint: IndexSyntax } or TableAction.AlterPrimaryKey => Pass.AddIndex,
+        TableAction.AlterIdentity => Pass.Restart,
+        _ => Pass.Other,
+    };
+
+    private void Add(TableAction action)
+    {
+        switch (action)
+        {
+            case TableAction.AddConstraint add:
+                _constraints.Add(add.Constraint);
+                break;
+            case TableAction.AlterPrimaryKey alter:
+                new KeyPlanner(steps).Alter(alter);
+                break;
+            case TableAction.DropConstraint drop:
+                _constraints.Drop(drop.Constraint, drop.IfExists, drop.Cascades);
+                break;
+            case TableAction.ValidateConstraint validate:
+                _constraints.Validate(validate.Constraint);
+                break;
+            case TableAction.AlterConstraint alter:
+                _constraints.Alter(alter.Constraint, alter.Timing);
+                break;
+            case TableAction.SetTriggers set:
+                TriggerPlanner.Set(steps, set);
+                break;
+            case TableAction.RenameConstraint rename:
+                _constraints.Rename(rename.Constraint, rename.Name);
+                break;
+            case TableAction.Rename rename:
+                Rename(QualifiedNames.Beside(_table.Spec.Name, _table.FreeRelationName(rename.Name)));
+                break;
+            case TableAction.SetSchema set:
+                SetSchema(set.Schema);
+                break;
+            case TableAction.WithoutEffect option:
+                Check(option);
+                break;
+            default:
+                _columns.Change(action);
+                break;
+        }
+    }
+
+    private void Check(TableAction.WithoutEffect option)
+    {
+        if (option.Column is { } column)
+        {
+            _table.ColumnOf(column);
+        }
+        else if (option.Index is { } index && !PrimaryKeys.IndexNamesOf(_table.Spec).Contains(index.Text))
+        {
+            throw new SqlException(
+                SqlStates.UndefinedObject, $"index \"{index.Text}\" for table \"{_table.LocalName}\" does not exist", index.Offset);
+        }
+        else if (option.SetsOwner)
+        {
+            steps.Plan.Notices.Add(AccessStatement.Warning);
+        }
+    }
+
+    private void FinishSequences(ImmutableArray<TableAction> actions)
+    {
+        foreach (var drop in actions.OfType<TableAction.DropColumn>())
+        {
+            Sequences.DropOwned(steps.Before.Spec.Columns.Where(one => one.Name == drop.Column.Text), drop.Cascades);
+        }
+    }
+
+    private void SetSchema(Identifier schema)
+    {
+        var (catalog, name) = (_table.Catalog, QualifiedNames.LocalOf(_table.Spec.Name));
+        catalog.RequireSchema(schema);
+        if (schema.Text == QualifiedNames.SchemaOf(_table.Spec.Name))
+        {
+            return;
+        }
+
+        var taken = PrimaryKeys.IndexNamesOf(_table.Spec).Prepend(name)
+            .FirstOrDefault(one => catalog.HasRelation(QualifiedNames.Join(schema.Text, one)));
+        if (taken is not null)
+        {
+            throw new SqlException(
+                SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Text}\"", schema.Offset);
+        }
+
+        Rename(QualifiedNames.Join(schema.Text, name));
+        Sequences.MoveOwned(_table.Spec, schema);
+    }
+}
