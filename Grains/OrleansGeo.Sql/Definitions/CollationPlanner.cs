@@ -91,6 +91,6 @@ internal sealed class CollationPlanner(DefinitionCatalog catalog, DefinitionPlan
         return null;
     }
 
-    private void Change(CollationSpec collation, bool exists) => plan.Add(new DefinitionStep.OnSchema(
+    private void Change(CollationSpec collation, bool exists) => plan.Add(new Subcommand.OnSchema(
         catalog.Database.Name, new(collation.Schema, Existed: !exists, exists) { Collation = collation, KeepsTables = true }));
 }

@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql.Definitions;
 /// <summary>Plans COMMENT ON.</summary>
 internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement statement)
 {
-    public DefinitionStep Plan() => statement.Subject switch
+    public Subcommand Plan() => statement.Subject switch
     {
         CommentSubject.Schema => OfSchema(statement.Name.Name),
         CommentSubject.Index => OfIndex(statement.Name),
@@ -14,7 +14,7 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
         _ => OfPart(new(catalog, catalog.FindTable(statement.Name) ?? throw catalog.Missing(statement.Name), new())),
     };
 
-    private DefinitionStep.OnSchema OfSchema(Identifier name)
+    private Subcommand.OnSchema OfSchema(Identifier name)
     {
         var others = catalog.Database.SchemaComments.Remove(name.Text).Values.Sum(static text => text.Length);
         catalog.RequireSchema(name);
@@ -27,27 +27,28 @@ internal sealed class CommentPlanner(DefinitionCatalog catalog, CommentStatement
         return new(catalog.Database.Name, new(name.Text, Existed: true, Exists: true) { Comment = statement.Comment, KeepsTables = true });
     }
 
-    private DefinitionStep.Comment OfSequence(TableSyntax name) => catalog.FindSerial(name) is var (table, column)
-        ? StepOf(table, CommentTarget.Sequence, column.Name)
-        : StepOf((catalog.FindSequence(name) ?? throw catalog.Missing(name)).Spec, CommentTarget.Table);
+    private Subcommand.Comment OfSequence(TableSyntax name) => catalog.FindSerial(name) is var (table, column)
+        ? SubcommandOf(table, CommentTarget.Sequence, column.Name)
+        : SubcommandOf((catalog.FindSequence(name) ?? throw catalog.Missing(name)).Spec, CommentTarget.Table);
 
-    private DefinitionStep.Comment OfIndex(TableSyntax name)
+    private Subcommand.Comment OfIndex(TableSyntax name)
     {
         var table = catalog.FindOwner(new(name.Schema, Table: null, name.Name)) ?? throw catalog.Missing(name);
-        return table.Indexes.Any(index => index.Name == name.Name.Text) ? StepOf(table, CommentTarget.Index, name.Name.Text)
-            : StepOf(table, CommentTarget.KeyIndex);
+        return table.Indexes.Any(index => index.Name == name.Name.Text) ? SubcommandOf(table, CommentTarget.Index, name.Name.Text)
+            : SubcommandOf(table, CommentTarget.KeyIndex);
     }
 
-    private DefinitionStep.Comment OfPart(TableDraft table) => statement.Part switch
+    private Subcommand.Comment OfPart(TableDraft table) => statement.Part switch
     {
-        null => StepOf(table.Spec, CommentTarget.Table),
-        { } column when statement.Subject == CommentSubject.Column => StepOf(table.Spec, CommentTarget.Column, table.ColumnOf(column).Name),
-        { } key when key.Text == PrimaryKeys.NameOfStored(table.Spec) => StepOf(table.Spec, CommentTarget.Key),
-        { } name when table.HasConstraint(name.Text) => StepOf(table.Spec, CommentTarget.Constraint, name.Text),
+        null => SubcommandOf(table.Spec, CommentTarget.Table),
+        { } column when statement.Subject == CommentSubject.Column =>
+            SubcommandOf(table.Spec, CommentTarget.Column, table.ColumnOf(column).Name),
+        { } key when key.Text == PrimaryKeys.NameOfStored(table.Spec) => SubcommandOf(table.Spec, CommentTarget.Key),
+        { } name when table.HasConstraint(name.Text) => SubcommandOf(table.Spec, CommentTarget.Constraint, name.Text),
         { } name => throw new SqlException(
             SqlStates.UndefinedObject, $"constraint \"{name.Text}\" for table \"{table.LocalName}\" does not exist", name.Offset),
     };
 
-    private DefinitionStep.Comment StepOf(TableSpec table, CommentTarget target, string name = "") =>
+    private Subcommand.Comment SubcommandOf(TableSpec table, CommentTarget target, string name = "") =>
         new(new(new(catalog.Database.Name, table.Name), new(target, name, statement.Comment)));
 }

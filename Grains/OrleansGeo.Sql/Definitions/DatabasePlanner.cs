@@ -20,7 +20,7 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
                 plan.Skip(create.IfNotExists, exists);
                 break;
             case CreateDatabaseStatement create:
-                plan.Add(new DefinitionStep.OnDatabase(new CreateDatabase(SpecOf(create, calledRegion)))
+                plan.Add(new Subcommand.OnDatabase(new CreateDatabase(SpecOf(create, calledRegion)))
                 {
                     Excuse = DefinitionPlan.Excuse(create.IfNotExists, "database-exists", exists),
                 });
@@ -29,7 +29,7 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
                 plan.Skip(drop.IfExists, missing);
                 break;
             case DropDatabaseStatement drop:
-                plan.Add(new DefinitionStep.OnDatabase(new DropDatabaseWithTables(database!.Spec.Name, drop.Force))
+                plan.Add(new Subcommand.OnDatabase(new DropDatabaseWithTables(database!.Spec.Name, drop.Force))
                 {
                     DroppedId = database.Id,
                     Excuse = DefinitionPlan.Excuse(drop.IfExists, "database-not-found", missing),
@@ -116,12 +116,12 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
                 break;
             case DatabaseAction.SetDefault set:
                 var value = set.Name is { } setting ? SessionSettings.ReadDefault(setting, set.Value) : null;
-                plan.Add(new DefinitionStep.OnDatabase(new SetSessionDefault(spec.Name, set.Name, value)));
+                plan.Add(new Subcommand.OnDatabase(new SetSessionDefault(spec.Name, set.Name, value)));
                 break;
             case DatabaseAction.SetComment { Text.Length: > TableComments.CharsMax }:
                 throw new SqlException(SqlStates.LimitExceeded, $"a comment can have {TableComments.CharsMax} characters", plan.Offset);
             case DatabaseAction.SetComment comment:
-                plan.Add(new DefinitionStep.OnDatabase(new SetSessionDefault(spec.Name, SetSessionDefault.Comment, comment.Text)));
+                plan.Add(new Subcommand.OnDatabase(new SetSessionDefault(spec.Name, SetSessionDefault.Comment, comment.Text)));
                 break;
             default:
                 Set(spec, ((DatabaseAction.Set)action).Settings);
@@ -159,5 +159,5 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, SystemView view,
 
     // A change of a database cannot fail once it has begun, and a later statement may have replaced its effect.
     private void Change(DatabaseChange change) =>
-        plan.Add(new DefinitionStep.Operation(new ChangeDatabase(database!.Spec.Name, change), IsInEffect: static _ => true));
+        plan.Add(new Subcommand.Operation(new ChangeDatabase(database!.Spec.Name, change), IsInEffect: static _ => true));
 }

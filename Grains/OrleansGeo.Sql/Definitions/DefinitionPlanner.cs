@@ -45,10 +45,10 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     public static DefinitionPlan PlanWithoutKey(DatabaseSpec database, TableDescriptor table, EvaluationContext context)
     {
         var catalog = new DefinitionCatalog(database, DraftViews.With(SystemView.Empty, [table]));
-        var steps = new TableSteps(new(catalog, table.Spec, context), new());
-        steps.Rewrite.IsNeeded = true;
-        steps.FinishRewrite();
-        return steps.Plan;
+        var editor = new TableEditor(new(catalog, table.Spec, context), new());
+        editor.Rewrite.IsNeeded = true;
+        editor.FinishRewrite();
+        return editor.Plan;
     }
 
     private void Add(DefinitionStatement statement)
@@ -93,7 +93,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case AlterTableStatement alter when catalog.IsIndexOrSequence(alter.Table):
                 throw SqlException.Unsupported("ALTER TABLE of an index or a sequence", alter.Table.Offset);
             case AlterTableStatement alter when catalog.FindTable(alter.Table) is { } table:
-                new AlterTablePlanner(StepsOf(table)).Add(alter.Actions);
+                new AlterTablePlanner(SubcommandsOf(table)).Add(alter.Actions);
                 break;
             case AlterTableStatement alter:
                 plan.Skip(alter.IfExists, catalog.Missing(alter.Table));
@@ -108,7 +108,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
                 when catalog.Resolve(new(within, other, other.Offset)) is { } found && !catalog.OwnersOf(found).Any():
                 throw SqlException.Unsupported("ALTER INDEX of a table", other.Offset);
             case RenameIndexStatement rename when catalog.FindOwner(rename.Index) is { } owner:
-                new ConstraintPlanner(StepsOf(owner)).RenameIndex(rename.Index.Name.Text, rename.Name);
+                new ConstraintPlanner(SubcommandsOf(owner)).RenameIndex(rename.Index.Name.Text, rename.Name);
                 break;
             case RenameIndexStatement rename:
                 var (schema, _, name) = rename.Index;
@@ -122,13 +122,13 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     private string NameOf(TableSyntax table) => catalog.Resolve(table) ?? $"{table.Schema?.Text}.{table.Name.Text}";
 
-    private TableSteps StepsOf(TableSpec table) => new(new(catalog, table, context), plan);
+    private TableEditor SubcommandsOf(TableSpec table) => new(new(catalog, table, context), plan);
 
     private void CreateTable(CreateTableStatement create)
     {
         if (catalog.RecordOfType(catalog.NewNameOf(create.Table)) is not null)
         {
-            throw TypeSteps.Exists(create.Table.Name);
+            throw TypeEditor.Exists(create.Table.Name);
         }
 
         var exists = DefinitionCatalog.Exists(create.Table.Name);
@@ -141,7 +141,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
 
         var table = NewTables.SpecOf(create, catalog, context, plan.Notices);
-        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, table))
+        plan.Add(new Subcommand.OnTable(new CreateTable(catalog.Database.Name, table))
         {
             Excuse = DefinitionPlan.Excuse(create.IfNotExists, "table-exists", exists),
         });
@@ -149,7 +149,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     public void DropTables(DropTableStatement drop)
     {
-        var (tables, steps) = (new List<TableDescriptor>(), new Dictionary<long, DefinitionStep>());
+        var (tables, editor) = (new List<TableDescriptor>(), new Dictionary<long, Subcommand>());
         foreach (var name in drop.Tables.DistinctBy(NameOf))
         {
             var missing = catalog.CheckQualifier(name.Schema)
@@ -162,7 +162,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
             tables.Add(catalog.InfoOf(table.Name));
             plan.Drops.Add(new(tables[^1], drop.Cascades));
-            steps[tables[^1].Id] = new DefinitionStep.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
+            editor[tables[^1].Id] = new Subcommand.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
             {
                 Offset = name.Offset,
                 DroppedId = tables[^1].Id,
@@ -170,15 +170,15 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             };
         }
 
-        var ordered = ForeignKeySteps.ReleaseTables(plan, catalog.Objects, tables, drop.Cascades);
-        plan.Steps.AddRange(ordered.Select(table =>
-            steps[table.Id] with { RemovedForeignKeys = ForeignKeySteps.RemovedFor(plan, catalog.Objects, table) }));
+        var ordered = ForeignKeyEditor.ReleaseTables(plan, catalog.Objects, tables, drop.Cascades);
+        plan.Subcommands.AddRange(ordered.Select(table =>
+            editor[table.Id] with { RemovedForeignKeys = ForeignKeyEditor.RemovedFor(plan, catalog.Objects, table) }));
         new SequencePlanner(catalog, context, plan).DropOwned(tables.SelectMany(static one => one.Spec.Columns), drop.Cascades);
     }
 
     private void CreateIndex(CreateIndexStatement create)
     {
-        var steps = StepsOf(catalog.FindTable(create.Table) ?? throw catalog.Missing(create.Table));
+        var editor = SubcommandsOf(catalog.FindTable(create.Table) ?? throw catalog.Missing(create.Table));
         if (create.IsHash)
         {
             plan.Notices.Add("the index gets the method btree, which serves all queries that a hash index serves");
@@ -186,14 +186,14 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
         if (create is not { IfNotExists: true, Index.Name: { } name })
         {
-            steps.AddIndex(steps.Table.IndexOf(create.Index));
+            editor.AddIndex(editor.Table.IndexOf(create.Index));
         }
-        else if (catalog.HasUnreliableIndex(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
+        else if (catalog.HasUnreliableIndex(QualifiedNames.Beside(editor.Table.Spec.Name, name.Text)))
         {
             throw new SqlException(
                 SqlStates.ObjectInUse, $"the index \"{name.Text}\" is being built or removed; wait for its operation", name.Offset);
         }
-        else if (catalog.HasRelation(QualifiedNames.Beside(steps.Table.Spec.Name, name.Text)))
+        else if (catalog.HasRelation(QualifiedNames.Beside(editor.Table.Spec.Name, name.Text)))
         {
             plan.Skip(isExcused: true, DefinitionCatalog.Exists(name));
         }
@@ -201,7 +201,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         {
             // The build of another request may still find duplicates.
             var excuse = DefinitionPlan.Excuse(create.Index.Form == IndexForm.Index, "index-exists", DefinitionCatalog.Exists(name));
-            steps.AddIndex(steps.Table.IndexOf(create.Index), excuse);
+            editor.AddIndex(editor.Table.IndexOf(create.Index), excuse);
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             else if (dropped.Add((owner.Name, name)))
             {
                 plan.Offset = offset;
-                StepsOf(owner).DropIndex(name, drop.Cascades, DefinitionPlan.Excuse(drop.IfExists, "index-not-found", missing));
+                SubcommandsOf(owner).DropIndex(name, drop.Cascades, DefinitionPlan.Excuse(drop.IfExists, "index-not-found", missing));
             }
         }
     }

@@ -12,8 +12,8 @@ internal sealed record ObjectDrop(TableDescriptor Record, bool Cascades, int Par
 internal sealed record LostUse(string Dropped, bool Cascades, TableDescriptor User, ObjectUse Use);
 
 /// <summary>
-/// Applies RESTRICT and CASCADE to the users of the <see cref="DefinitionPlan.Drops"/>, after all else is planned. It also adds the steps
-/// that drop views, routines and types. The planners of tables, columns and sequences add their own.
+/// Applies RESTRICT and CASCADE to the users of the <see cref="DefinitionPlan.Drops"/>, after all else is planned. It also adds the
+/// subcommands that drop views, routines and types. The planners of tables, columns and sequences add their own.
 /// </summary>
 internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
 {
@@ -85,7 +85,7 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    // The step comes first, because it requires that its record is as planned.
+    // The subcommand comes first, because it requires that its record is as planned.
     private void Redefine(TableDescriptor record, List<(UserKind Kind, int Id)> parts)
     {
         if (parts.Count == 0)
@@ -96,14 +96,14 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
         var next = parts.Aggregate(record.Spec, static (spec, part) => ObjectUses.Without(spec, part.Kind, part.Id));
         var isGone = _dropped.Contains((record.Identity, ObjectUse.Whole)) || next is { Kind: RecordKind.Routines, Routines.IsEmpty: true };
         var action = record.Spec.Kind == RecordKind.Routines ? "dropFunction" : "dropObject";
-        plan.Steps.Insert(0, new DefinitionStep.OnDefinition(new(record, isGone ? null : next), action)
+        plan.Subcommands.Insert(0, new Subcommand.OnDefinition(new(record, isGone ? null : next), action)
         {
             Offset = plan.Offset,
             Sources = [record],
         });
     }
 
-    // A rewrite replaces all steps of its plan, so each table gets its own.
+    // A rewrite replaces all subcommands of its plan, so each table gets its own.
     private void DropParts(TableDescriptor table, List<(UserKind Kind, int Id)> parts)
     {
         if (parts.Count == 0)
@@ -113,16 +113,16 @@ internal sealed class DependentDrops(DefinitionCatalog catalog, EvaluationContex
 
         var own = new DefinitionPlan { Offset = plan.Offset, Times = plan.Times };
         own.DroppedKeys.UnionWith(plan.DroppedKeys);
-        var steps = new TableSteps(new(catalog, table.Spec, context), own);
+        var editor = new TableEditor(new(catalog, table.Spec, context), own);
         foreach (var (_, position) in parts.Where(static part => part.Kind == UserKind.Index))
         {
-            steps.DropIndex(table.Spec.Indexes[position].Name, cascades: true);
+            editor.DropIndex(table.Spec.Indexes[position].Name, cascades: true);
         }
 
         // A column takes its checks and its default with it, so the columns come last.
         var others = parts.Where(static part => part.Kind != UserKind.Index).OrderByDescending(static part => part.Kind);
-        new AlterTablePlanner(steps).Add([.. others.Select(part => DropOf(table, part.Kind, part.Id))]);
-        plan.Steps.AddRange(own.Steps);
+        new AlterTablePlanner(editor).Add([.. others.Select(part => DropOf(table, part.Kind, part.Id))]);
+        plan.Subcommands.AddRange(own.Subcommands);
         plan.Notices.AddRange(own.Notices);
         plan.DroppedKeys.UnionWith(own.DroppedKeys);
     }

@@ -36,9 +36,9 @@ internal static class ObjectChecks
             Check(catalog, schema);
         }
 
-        if (statement.Types.FirstOrDefault(type => TypeSteps.Find(catalog, type, needsDomain: false) is null) is { } unknown)
+        if (statement.Types.FirstOrDefault(type => TypeEditor.Find(catalog, type, needsDomain: false) is null) is { } unknown)
         {
-            throw TypeSteps.Missing(catalog, unknown);
+            throw TypeEditor.Missing(catalog, unknown);
         }
 
         foreach (var routine in statement.Routines)

@@ -136,5 +136,5 @@ internal sealed class SchemaPlanner(DefinitionCatalog catalog, EvaluationContext
     }
 
     private void Change(Identifier name, bool exists, string? comment = null) =>
-        plan.Add(new DefinitionStep.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists) { Comment = comment }));
+        plan.Add(new Subcommand.OnSchema(catalog.Database.Name, new(name.Text, Existed: !exists, exists) { Comment = comment }));
 }

@@ -46,14 +46,14 @@ internal static class TemporaryStatements
     }
 
     /// <summary>True if a plan changes only the temporary tables of a connection.</summary>
-    public static bool ChangesOnlyOwn(DefinitionPlan plan, SqlConnection? connection) => plan.Steps.TrueForAll(step =>
-        SchemaOf(step) is { } schema && schema == TemporarySchema.Of(connection?.Settings)?.Name);
+    public static bool ChangesOnlyOwn(DefinitionPlan plan, SqlConnection? connection) => plan.Subcommands.TrueForAll(subcommand =>
+        SchemaOf(subcommand) is { } schema && schema == TemporarySchema.Of(connection?.Settings)?.Name);
 
-    /// <summary>True if a step changes an object that is not in the catalog.</summary>
-    public static bool IsInSession(DefinitionStep step) => SchemaOf(step) is { } schema && TemporaryNames.IsInSession(schema);
+    /// <summary>True if a subcommand changes an object that is not in the catalog.</summary>
+    public static bool IsInSession(Subcommand subcommand) => SchemaOf(subcommand) is { } schema && TemporaryNames.IsInSession(schema);
 
-    private static string? SchemaOf(DefinitionStep step) =>
-        ((step.Request as CreateTable)?.Spec.Name ?? step.Table?.Table) is { } name ? QualifiedNames.SchemaOf(name) : null;
+    private static string? SchemaOf(Subcommand subcommand) =>
+        ((subcommand.Request as CreateTable)?.Spec.Name ?? subcommand.Table?.Table) is { } name ? QualifiedNames.SchemaOf(name) : null;
 
     private static TableSyntax? NewNameOf(DefinitionStatement statement) => statement switch
     {

@@ -40,8 +40,8 @@ internal sealed class MemoryCatalog
             var database = view.Databases["shop"];
             var plan = DefinitionPlanner.Plan(statement, database, view, new(), ClusterVersions.Minimum, connection: null);
             var edits = new CatalogEdits(view, database.Spec, _nextId, new(HlcTimestamp.Zero, "east", 0), new(1));
-            plan.Steps.ForEach(step => Assert.Null(edits.Apply(step.Edit)));
-            _nextId += plan.Steps.Sum(step => step.Edit.IdsIn(database.Spec));
+            plan.Subcommands.ForEach(step => Assert.Null(edits.Apply(step.Edit)));
+            _nextId += plan.Subcommands.Sum(step => step.Edit.IdsIn(database.Spec));
             view = edits.View;
         }
 

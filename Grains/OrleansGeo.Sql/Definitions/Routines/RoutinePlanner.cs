@@ -9,7 +9,7 @@ using OrleansGeo.Sql.Procedures;
 
 namespace OrleansGeo.Sql.Definitions;
 
-/// <summary>Plans the statements about functions, procedures and aggregates. Each record that a statement changes is one step.</summary>
+/// <summary>Plans the statements about functions, procedures and aggregates. Each changed record is one subcommand.</summary>
 internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
 {
     private readonly OrderedDictionary<string, ImmutableArray<RoutineSpec>> _changed = [];
@@ -37,7 +37,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
 
         foreach (var (name, routines) in _changed)
         {
-            plan.Add(StepOf(name, routines, "changeFunction"));
+            plan.Add(SubcommandOf(name, routines, "changeFunction"));
             UpdateCallers(name, routines);
         }
     }
@@ -53,7 +53,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         }
     }
 
-    private DefinitionStep StepOf(string name, ImmutableArray<RoutineSpec> routines, string action)
+    private Subcommand SubcommandOf(string name, ImmutableArray<RoutineSpec> routines, string action)
     {
         if (routines.Sum(static one => one.Text.Length + (one.Comment?.Length ?? 0)) > StoredRoutines.CharsMax)
         {
@@ -64,11 +64,11 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         {
             var next = routines.IsEmpty ? null : WithDefaults(SignatureUses.With(record.Spec, routines, catalog));
             (int, RoutinePlace)? moved = _moved is { } one && one.Record == name ? (one.Id, one.Place) : null;
-            return new DefinitionStep.OnDefinition(new(record, next) { Moved = moved }, action);
+            return new Subcommand.OnDefinition(new(record, next) { Moved = moved }, action);
         }
 
         var spec = SignatureUses.With(RowlessObjects.TableOf(name, RecordKind.Routines), routines, catalog);
-        return new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(spec, catalog, context)));
+        return new Subcommand.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(spec, catalog, context)));
     }
 
     // No write asks the range of a function. So the ranges of the tables must refuse the nodes that have its former code.
@@ -86,7 +86,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
         {
             if (_withDefaults is not null || !(TemporaryNames.IsTable(user.Spec.Name) || user.Spec.Kind == RecordKind.Routines))
             {
-                plan.Add(new DefinitionStep.OnDefinition(new(user, WithDefaults(user.Spec)), "changeTrigger"));
+                plan.Add(new Subcommand.OnDefinition(new(user, WithDefaults(user.Spec)), "changeTrigger"));
             }
         }
     }
@@ -192,7 +192,7 @@ internal sealed class RoutinePlanner(DefinitionCatalog catalog, EvaluationContex
             .Where(one => one is { User.Spec.View: not null, Use.User: UserKind.Record } && one.Use.Part == routine.Id);
         foreach (var (view, _) in views)
         {
-            plan.Add(new DefinitionStep.OnDefinition(new(view, ViewQuery.BeforeRenameOfFunction(view, catalog, context)), "changeView"));
+            plan.Add(new Subcommand.OnDefinition(new(view, ViewQuery.BeforeRenameOfFunction(view, catalog, context)), "changeView"));
         }
 
         _changed[name] = SpecsOf(name).RemoveAll(one => one.Id == routine.Id);

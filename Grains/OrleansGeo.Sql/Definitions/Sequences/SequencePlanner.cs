@@ -63,10 +63,10 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
     }
 
-    /// <summary>Drops sequences. Call it after the steps that drop their owners.</summary>
+    /// <summary>Drops sequences. Call it after the subcommands that drop their owners.</summary>
     public void Drop(IEnumerable<TableDescriptor> sequences, bool cascades)
     {
-        var dropped = plan.Steps.Select(static step => (step.Request as SequenceChange.Drop)?.Planned.Id).ToHashSet();
+        var dropped = plan.Subcommands.Select(static one => (one.Request as SequenceChange.Drop)?.Planned.Id).ToHashSet();
         foreach (var sequence in sequences.Where(one => dropped.Add(one.Id)))
         {
             Add(new SequenceChange.Drop(sequence, cascades));
@@ -86,9 +86,9 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
     }
 
-    private void Add(SequenceChange change) => plan.Add(new DefinitionStep.OnSequence(change));
+    private void Add(SequenceChange change) => plan.Add(new Subcommand.OnSequence(change));
 
-    private TableSteps StepsOf(TableSpec table) => new(new(catalog, table, context), plan);
+    private TableEditor SubcommandsOf(TableSpec table) => new(new(catalog, table, context), plan);
 
     private void Create(CreateSequenceStatement create)
     {
@@ -101,7 +101,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
         }
 
         var table = SequenceObjects.TableOf(name, SequenceSpecs.CounterOf(create.Options, before: null, create.Offset));
-        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(table, catalog, context)))
+        plan.Add(new Subcommand.OnTable(new CreateTable(catalog.Database.Name, TemporarySpecs.NearConnection(table, catalog, context)))
         {
             Excuse = DefinitionPlan.Excuse(create.IfNotExists, "table-exists", exists),
         });
@@ -146,7 +146,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
 
     private void Rename(TableDescriptor sequence, string name, int offset)
     {
-        var planner = new AlterTablePlanner(StepsOf(sequence.Spec));
+        var planner = new AlterTablePlanner(SubcommandsOf(sequence.Spec));
         if (catalog.IsTaken(name))
         {
             throw DefinitionCatalog.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, offset));
@@ -185,7 +185,7 @@ internal sealed class SequencePlanner(DefinitionCatalog catalog, EvaluationConte
             throw new SqlException(SqlStates.FeatureNotSupported, message, alter.Offset);
         }
 
-        StepsOf(table).AlterSequence(column, alter.Options, alter.Offset);
+        SubcommandsOf(table).AlterSequence(column, alter.Options, alter.Offset);
     }
 
     private void Drop(DropSequenceStatement drop)

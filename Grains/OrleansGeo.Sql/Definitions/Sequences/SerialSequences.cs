@@ -12,7 +12,7 @@ namespace OrleansGeo.Sql.Definitions;
 /// </summary>
 internal sealed class SerialSequences(DefinitionCatalog catalog, EvaluationContext context)
 {
-    /// <summary>Adds the steps that detach a serial, if a statement needs that. The statement must then be planned again.</summary>
+    /// <summary>Adds the subcommands that detach a serial, if a statement needs that. The statement must then be planned again.</summary>
     public bool TryDetach(DefinitionStatement statement, DefinitionPlan plan)
     {
         if (NeededBy(statement).FirstOrDefault(static one => one?.Column.Sequence is { Kind: SequenceKind.Serial }) is not { } found)
@@ -24,14 +24,14 @@ internal sealed class SerialSequences(DefinitionCatalog catalog, EvaluationConte
         var sequence = SequenceOf(table.Spec, column);
         var (owner, name) = (new TableRef(table.Database, table.Spec.Name), new TableRef(table.Database, sequence.Name));
         var asDefault = new TableAlteration.SetDefault(column.Name, Datum.Null, SequenceObjects.DefaultOf(sequence.Name));
-        plan.Add(new DefinitionStep.OnTable(new AlterTable(owner, new TableAlteration.SetSequence(column.Name, null)))
+        plan.Add(new Subcommand.OnTable(new AlterTable(owner, new TableAlteration.SetSequence(column.Name, null)))
         {
             Sources = [table],
         });
-        plan.Add(new DefinitionStep.OnTable(new CreateTable(table.Database, sequence)));
-        plan.Add(new DefinitionStep.OnSequence(new SequenceChange.Continue(name, table, table.IndexOf(column.Name))));
-        plan.Add(new DefinitionStep.OnSequence(new SequenceChange.SetOwner(name, (owner.Table, column.Name)) { IsFirst = true }));
-        plan.Add(new DefinitionStep.OnTable(new AlterTable(owner, asDefault)));
+        plan.Add(new Subcommand.OnTable(new CreateTable(table.Database, sequence)));
+        plan.Add(new Subcommand.OnSequence(new SequenceChange.Continue(name, table, table.IndexOf(column.Name))));
+        plan.Add(new Subcommand.OnSequence(new SequenceChange.SetOwner(name, (owner.Table, column.Name)) { IsFirst = true }));
+        plan.Add(new Subcommand.OnTable(new AlterTable(owner, asDefault)));
         return true;
     }
 

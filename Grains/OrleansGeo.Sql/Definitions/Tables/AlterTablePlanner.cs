@@ -4,13 +4,13 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans ALTER TABLE. As in PostgreSQL, the actions are executed by their kind, and not in the order of the text.</summary>
-internal sealed class AlterTablePlanner(TableSteps steps)
+internal sealed class AlterTablePlanner(TableEditor editor)
 {
-    private readonly TableDraft _table = steps.Table;
-    private readonly ColumnPlanner _columns = new(steps);
-    private readonly ConstraintPlanner _constraints = new(steps);
+    private readonly TableDraft _table = editor.Table;
+    private readonly ColumnPlanner _columns = new(editor);
+    private readonly ConstraintPlanner _constraints = new(editor);
 
-    private SequencePlanner Sequences => new(_table.Catalog, _table.Context, steps.Plan);
+    private SequencePlanner Sequences => new(_table.Catalog, _table.Context, editor.Plan);
 
     private enum Pass
     {
@@ -21,7 +21,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         AddIndex,
         Other,
 
-        // A rewrite replaces the steps of the earlier passes.
+        // A rewrite replaces the subcommands of the earlier passes.
         Restart,
     }
 
@@ -29,13 +29,13 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     {
         if (actions.Any(LocalityPlanner.IsPlacement))
         {
-            new LocalityPlanner(steps).Add(actions);
+            new LocalityPlanner(editor).Add(actions);
             return;
         }
 
         if (actions.Any(static action => action is TableAction.DropColumn or TableAction.SetType))
         {
-            TriggerPlanner.BindTexts(steps);
+            TriggerPlanner.BindTexts(editor);
         }
 
         List<TableAction> all = [.. actions];
@@ -43,13 +43,13 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         {
             if (pass == Pass.Restart)
             {
-                steps.FinishRewrite();
+                editor.FinishRewrite();
             }
 
             var before = _table.Spec;
             foreach (var action in all.FindAll(action => PassOf(action) == pass))
             {
-                steps.Plan.Offset = action.Offset;
+                editor.Plan.Offset = action.Offset;
                 if (action is not TableAction.AddColumn add)
                 {
                     Add(action);
@@ -62,11 +62,11 @@ internal sealed class AlterTablePlanner(TableSteps steps)
 
             if (pass == Pass.Type && all.Exists(static action => action is TableAction.SetType))
             {
-                steps.FollowTypes(before);
+                editor.FollowTypes(before);
             }
         }
 
-        steps.Finish();
+        editor.Finish();
         FinishSequences(actions);
     }
 
@@ -76,19 +76,19 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         var former = _table.Spec.Name;
         if (TemporaryNames.IsTable(former) && !TemporaryNames.IsTable(name))
         {
-            throw SqlException.Unsupported("moving a temporary table or sequence to another schema", steps.Plan.Offset);
+            throw SqlException.Unsupported("moving a temporary table or sequence to another schema", editor.Plan.Offset);
         }
 
         // A type that is stored beside a sequence leaves the stored name free.
         if (_table.Spec.Kind is RecordKind.Table or RecordKind.View && !SequenceObjects.Is(_table.Spec)
             && _table.Catalog.RecordOfType(name) is not null)
         {
-            throw TypeSteps.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, steps.Plan.Offset));
+            throw TypeEditor.Exists(new(QualifiedNames.LocalOf(name), IsQuoted: true, editor.Plan.Offset));
         }
 
-        steps.Alter(new TableAlteration.Rename(name));
+        editor.Alter(new TableAlteration.Rename(name));
         _table.Spec = _table.Spec with { Name = name };
-        steps.Alter(new TableAlteration.DropFormerName(former));
+        editor.Alter(new TableAlteration.DropFormerName(former));
     }
 
     private static Pass PassOf(TableAction action) => action switch
@@ -111,7 +111,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 _constraints.Add(add.Constraint);
                 break;
             case TableAction.AlterPrimaryKey alter:
-                new KeyPlanner(steps).Alter(alter);
+                new KeyPlanner(editor).Alter(alter);
                 break;
             case TableAction.DropConstraint drop:
                 _constraints.Drop(drop.Constraint, drop.IfExists, drop.Cascades);
@@ -123,7 +123,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 _constraints.Alter(alter.Constraint, alter.Timing);
                 break;
             case TableAction.SetTriggers set:
-                TriggerPlanner.Set(steps, set);
+                TriggerPlanner.Set(editor, set);
                 break;
             case TableAction.RenameConstraint rename:
                 _constraints.Rename(rename.Constraint, rename.Name);
@@ -156,7 +156,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         }
         else if (option.SetsOwner)
         {
-            steps.Plan.Notices.Add(AccessStatement.Warning);
+            editor.Plan.Notices.Add(AccessStatement.Warning);
         }
     }
 
@@ -164,7 +164,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     {
         foreach (var drop in actions.OfType<TableAction.DropColumn>())
         {
-            Sequences.DropOwned(steps.Before.Spec.Columns.Where(one => one.Name == drop.Column.Text), drop.Cascades);
+            Sequences.DropOwned(editor.Before.Spec.Columns.Where(one => one.Name == drop.Column.Text), drop.Cascades);
         }
     }
 

@@ -6,9 +6,9 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans the changes of the columns of an existing table.</summary>
-internal sealed class ColumnPlanner(TableSteps steps)
+internal sealed class ColumnPlanner(TableEditor editor)
 {
-    private readonly TableDraft _table = steps.Table;
+    private readonly TableDraft _table = editor.Table;
 
     /// <summary>Adds a column without its constraints. Returns false if IF NOT EXISTS skips it.</summary>
     public bool Add(TableAction.AddColumn add)
@@ -16,19 +16,19 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var name = add.Column.Name;
         if (!add.Column.IsHidden && !RegionColumns.IsRegionType(add.Column.Type))
         {
-            steps.FreeImplicitName(name.Text);
+            editor.FreeImplicitName(name.Text);
         }
 
         if (_table.FindColumn(name.Text) is not null)
         {
-            steps.Plan.Skip(add.IfNotExists, _table.Exists(name));
+            editor.Plan.Skip(add.IfNotExists, _table.Exists(name));
             return false;
         }
 
         var column = ColumnSpecs.Of(add.Column, _table);
         if (add.Column.Computed is not null)
         {
-            GeneratedColumnSteps.Add(steps, column, add.Column);
+            GeneratedColumnEditor.Add(editor, column, add.Column);
             return true;
         }
 
@@ -38,13 +38,13 @@ internal sealed class ColumnPlanner(TableSteps steps)
             || !DomainColumns.FitsExistingRows(column);
         if (isGenerated)
         {
-            steps.AddColumn(column);
-            steps.Rewrite.IsNeeded = true;
+            editor.AddColumn(column);
+            editor.Rewrite.IsNeeded = true;
         }
         else if (column is { Nullable: false, Default: null, DefaultFunction: null })
         {
-            steps.AddColumn(column with { Nullable = true });
-            steps.ForbidNull(column.Name);
+            editor.AddColumn(column with { Nullable = true });
+            editor.ForbidNull(column.Name);
         }
         else if (value?.Contains(_table.Context.Times.Affects) == true)
         {
@@ -53,7 +53,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         else
         {
             var isExcused = add.IfNotExists && add.Constraints.IsEmpty;
-            steps.AddColumn(column, DefinitionPlan.Excuse(isExcused, "duplicate-column", _table.Exists(name)));
+            editor.AddColumn(column, DefinitionPlan.Excuse(isExcused, "duplicate-column", _table.Exists(name)));
         }
 
         return true;
@@ -65,7 +65,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         {
             case TableAction.DropColumn drop when _table.FindColumn(drop.Column.Text) is null
                 || (drop.IfExists && IsInternal(drop.Column)):
-                steps.Plan.Skip(drop.IfExists, _table.Missing(drop.Column));
+                editor.Plan.Skip(drop.IfExists, _table.Missing(drop.Column));
                 break;
             case TableAction.DropColumn drop:
                 DropKeyWith(drop);
@@ -81,7 +81,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 AllowNull(WithoutIdentity(set.Column), set.Column);
                 break;
             case TableAction.SetNullable set:
-                steps.ForbidNull(_table.ColumnOf(set.Column).Name);
+                editor.ForbidNull(_table.ColumnOf(set.Column).Name);
                 break;
             case TableAction.SetHidden set:
                 if (PrimaryKeys.IsRowId(_table.ColumnOf(set.Column) with { Hidden = true }))
@@ -89,13 +89,13 @@ internal sealed class ColumnPlanner(TableSteps steps)
                     throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset);
                 }
 
-                steps.SetHidden(_table.ColumnOf(set.Column), set.IsHidden);
+                editor.SetHidden(_table.ColumnOf(set.Column), set.IsHidden);
                 break;
             case TableAction.DropExpression drop:
-                GeneratedColumnSteps.DropExpression(steps, drop);
+                GeneratedColumnEditor.DropExpression(editor, drop);
                 break;
             case TableAction.SetType set:
-                new TypePlanner(steps, set).Add();
+                new TypePlanner(editor, set).Add();
                 break;
             default:
                 ChangeIdentity(action);
@@ -108,16 +108,16 @@ internal sealed class ColumnPlanner(TableSteps steps)
     // The store would compute the value of the existing rows in UTC.
     private void AddWithValueOfSession(ColumnSpec column, Datum value)
     {
-        steps.AddColumn(column with { Default = value.IsNull ? null : value, DefaultFunction = null, Tree = null });
-        steps.SetDefault(column);
+        editor.AddColumn(column with { Default = value.IsNull ? null : value, DefaultFunction = null, Tree = null });
+        editor.SetDefault(column);
     }
 
     private void DropKeyWith(TableAction.DropColumn drop)
     {
         if (_table.Spec.PrimaryKey.Contains(drop.Column.Text) && PrimaryKeys.NameOfStored(_table.Spec) is not null)
         {
-            ForeignKeySteps.Drop(steps, key => key.Columns.Contains(drop.Column.Text));
-            new KeyPlanner(steps).Drop($"column {drop.Column.Text}", drop.Cascades);
+            ForeignKeyEditor.Drop(editor, key => key.Columns.Contains(drop.Column.Text));
+            new KeyPlanner(editor).Drop($"column {drop.Column.Text}", drop.Cascades);
         }
     }
 
@@ -132,15 +132,15 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset);
         }
 
-        GeneratedColumnSteps.DroppedWith(steps, column.Name, cascades, offset).ForEach(generated => Drop(generated, offset, cascades));
-        steps.DropColumn(column.Name, cascades);
+        GeneratedColumnEditor.DroppedWith(editor, column.Name, cascades, offset).ForEach(generated => Drop(generated, offset, cascades));
+        editor.DropColumn(column.Name, cascades);
     }
 
     private void Rename(ColumnSpec column, Identifier name)
     {
         if (column.Name != name.Text)
         {
-            steps.FreeImplicitName(name.Text);
+            editor.FreeImplicitName(name.Text);
         }
 
         if (_table.FindColumn(name.Text) is not null)
@@ -148,7 +148,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
             throw _table.Exists(name);
         }
 
-        steps.RenameColumn(column.Name, DefinitionNames.CheckedColumn(name));
+        editor.RenameColumn(column.Name, DefinitionNames.CheckedColumn(name));
     }
 
     // A serial that had its own sequence before the statement is detached by now.
@@ -167,7 +167,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var changed = ColumnSpecs.WithDefault(column, set.Value, _table) with { Sequence = null };
         if (column.Sequence is not null)
         {
-            steps.SetSequence(column.Name, null);
+            editor.SetSequence(column.Name, null);
         }
 
         // The same name may mean another sequence by now.
@@ -175,7 +175,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
             || column.UsedSequence is not null)
         {
             Ordinary(set.Column, "changing the default of");
-            steps.SetDefault(changed);
+            editor.SetDefault(changed);
         }
     }
 
@@ -186,7 +186,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
             throw new SqlException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key", name.Offset);
         }
 
-        steps.AllowNull(OutOfKey(name, "allowing null in").Name);
+        editor.AllowNull(OutOfKey(name, "allowing null in").Name);
     }
 
     private void ChangeIdentity(TableAction action)
@@ -200,18 +200,18 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 if (alter.IsAlways is { } isAlways)
                 {
                     var kind = isAlways ? SequenceKind.Always : SequenceKind.ByDefault;
-                    steps.SetSequence(alter.Column.Text, _table.ColumnOf(alter.Column).Sequence! with { Kind = kind });
+                    editor.SetSequence(alter.Column.Text, _table.ColumnOf(alter.Column).Sequence! with { Kind = kind });
                 }
 
-                steps.AlterSequence(_table.ColumnOf(alter.Column), alter.Options, alter.Offset);
+                editor.AlterSequence(_table.ColumnOf(alter.Column), alter.Options, alter.Offset);
                 break;
             case TableAction.AlterIdentity alter:
                 throw Wrong(alter.Column, "is not an identity column");
             case TableAction.DropIdentity drop when IsIdentity(_table.ColumnOf(drop.Column)):
-                steps.SetSequence(drop.Column.Text, null);
+                editor.SetSequence(drop.Column.Text, null);
                 break;
             case TableAction.DropIdentity drop:
-                steps.Plan.Skip(drop.IfExists, Wrong(drop.Column, "is not an identity column"));
+                editor.Plan.Skip(drop.IfExists, Wrong(drop.Column, "is not an identity column"));
                 break;
         }
     }
@@ -229,15 +229,15 @@ internal sealed class ColumnPlanner(TableSteps steps)
             throw Wrong(add.Column, "already has a default or an identity");
         }
 
-        steps.SetSequence(column.Name, identity.Sequence);
+        editor.SetSequence(column.Name, identity.Sequence);
         if (identity.SequenceName is { } name)
         {
-            steps.Plan.Add(new DefinitionStep.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, name)));
+            editor.Plan.Add(new Subcommand.OnSequence(new SequenceChange.RenameSerial(_table.Name, column.Name, name)));
         }
 
         if (identity.IdentityLimits is not null)
         {
-            steps.SetIdentity(_table.ColumnOf(add.Column), identity with { SequenceRestart = identity.Sequence!.Start });
+            editor.SetIdentity(_table.ColumnOf(add.Column), identity with { SequenceRestart = identity.Sequence!.Start });
         }
 
         _table.SetColumn(identity);
@@ -284,7 +284,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         var column = Ordinary(name, change);
         if (_table.Spec.PrimaryKey.Contains(column.Name))
         {
-            steps.Rewrite.IsNeeded = true;
+            editor.Rewrite.IsNeeded = true;
         }
 
         return column;

@@ -5,29 +5,29 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans the changes of the constraints of an existing table.</summary>
-internal sealed class ConstraintPlanner(TableSteps steps)
+internal sealed class ConstraintPlanner(TableEditor editor)
 {
-    private readonly TableDraft _table = steps.Table;
+    private readonly TableDraft _table = editor.Table;
 
     public void Add(ConstraintSyntax constraint)
     {
         switch (constraint)
         {
             case CheckSyntax check:
-                steps.AddCheck(_table.AddCheck(check));
+                editor.AddCheck(_table.AddCheck(check));
                 break;
             case ForeignKeySyntax reference:
-                steps.FreeConstraintName(ForeignKeySpecs.Add(_table, reference).Name);
-                ForeignKeySteps.Add(steps, _table.Spec.ForeignKeys[^1]);
+                editor.FreeConstraintName(ForeignKeySpecs.Add(_table, reference).Name);
+                ForeignKeyEditor.Add(editor, _table.Spec.ForeignKeys[^1]);
                 break;
             case IndexSyntax { Existing: { } index }:
                 AddUsingIndex(index, constraint.Name ?? index);
                 break;
             case IndexSyntax { Form: IndexForm.PrimaryKey } key:
-                new KeyPlanner(steps).Add(key);
+                new KeyPlanner(editor).Add(key);
                 break;
             default:
-                steps.AddIndex(_table.IndexOf((IndexSyntax)constraint));
+                editor.AddIndex(_table.IndexOf((IndexSyntax)constraint));
                 break;
         }
     }
@@ -36,23 +36,23 @@ internal sealed class ConstraintPlanner(TableSteps steps)
     {
         if (!_table.HasConstraint(name.Text))
         {
-            steps.Plan.Skip(ifExists, Missing(name));
+            editor.Plan.Skip(ifExists, Missing(name));
         }
         else if (IsCheck(name.Text))
         {
-            steps.DropCheck(name.Text);
+            editor.DropCheck(name.Text);
         }
         else if (IsForeignKey(name.Text))
         {
-            ForeignKeySteps.Drop(steps, key => key.Name == name.Text);
+            ForeignKeyEditor.Drop(editor, key => key.Name == name.Text);
         }
         else if (name.Text == PrimaryKeys.NameOfStored(_table.Spec))
         {
-            new KeyPlanner(steps).Drop($"constraint {name.Text}", cascades);
+            new KeyPlanner(editor).Drop($"constraint {name.Text}", cascades);
         }
         else
         {
-            steps.DropIndex(name.Text, cascades);
+            editor.DropIndex(name.Text, cascades);
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class ConstraintPlanner(TableSteps steps)
     {
         if (IsForeignKey(name.Text))
         {
-            ForeignKeySteps.Validate(steps, name.Text);
+            ForeignKeyEditor.Validate(editor, name.Text);
         }
         else if (!IsCheck(name.Text))
         {
@@ -78,8 +78,8 @@ internal sealed class ConstraintPlanner(TableSteps steps)
                 SqlStates.WrongObjectType, $"constraint \"{name.Text}\" is not a foreign key constraint", name.Offset);
         }
 
-        ForeignKeySteps.Change(
-            steps, new ForeignKeyChange.SetTiming(_table.Name, name.Text, timing.IsDeferrable, timing.IsInitiallyDeferred));
+        ForeignKeyEditor.Change(
+            editor, new ForeignKeyChange.SetTiming(_table.Name, name.Text, timing.IsDeferrable, timing.IsInitiallyDeferred));
     }
 
     public void Rename(Identifier constraint, Identifier name)
@@ -91,11 +91,11 @@ internal sealed class ConstraintPlanner(TableSteps steps)
 
         if (IsCheck(constraint.Text))
         {
-            steps.Alter(new TableAlteration.RenameCheck(constraint.Text, _table.FreeConstraintName(name)));
+            editor.Alter(new TableAlteration.RenameCheck(constraint.Text, _table.FreeConstraintName(name)));
         }
         else if (IsForeignKey(constraint.Text))
         {
-            steps.Alter(new TableAlteration.RenameForeignKey(constraint.Text, _table.FreeConstraintName(name)));
+            editor.Alter(new TableAlteration.RenameForeignKey(constraint.Text, _table.FreeConstraintName(name)));
         }
         else
         {
@@ -107,11 +107,11 @@ internal sealed class ConstraintPlanner(TableSteps steps)
     {
         if (_table.Spec.Indexes.FirstOrDefault(one => one.Name == index) is { } found)
         {
-            steps.Alter(new TableAlteration.RenameIndex(index, _table.FreeIndexName(name, found.Role)));
+            editor.Alter(new TableAlteration.RenameIndex(index, _table.FreeIndexName(name, found.Role)));
         }
         else
         {
-            steps.NamePrimaryKey(_table.FreeIndexName(name, IndexRole.PrimaryKey));
+            editor.NamePrimaryKey(_table.FreeIndexName(name, IndexRole.PrimaryKey));
         }
     }
 
@@ -141,8 +141,8 @@ internal sealed class ConstraintPlanner(TableSteps steps)
             Name = name.Text == index.Name ? _table.FreeConstraintName(name) : _table.FreeIndexName(name, IndexRole.Unique),
             Role = IndexRole.Unique,
         };
-        steps.FreeConstraintName(next.Name);
-        steps.Plan.Add(new DefinitionStep.OnIndex(new(_table.Name, index.Name, next.Name)));
+        editor.FreeConstraintName(next.Name);
+        editor.Plan.Add(new Subcommand.OnIndex(new(_table.Name, index.Name, next.Name)));
         _table.Spec = _table.Spec with { Indexes = _table.Spec.Indexes.Replace(index, next) };
     }
 

@@ -7,9 +7,9 @@ namespace OrleansGeo.Sql.Definitions;
 /// Plans the changes of the primary key of an existing table. A new key needs a rewrite. Dropping a key first removes only its name.
 /// So a migration that adds the same key again copies no rows.
 /// </summary>
-internal sealed class KeyPlanner(TableSteps steps)
+internal sealed class KeyPlanner(TableEditor editor)
 {
-    private readonly TableDraft _table = steps.Table;
+    private readonly TableDraft _table = editor.Table;
 
     public void Add(IndexSyntax syntax)
     {
@@ -31,11 +31,11 @@ internal sealed class KeyPlanner(TableSteps steps)
         {
             foreach (var column in key.ColumnNames())
             {
-                steps.ForbidNull(column);
+                editor.ForbidNull(column);
             }
 
-            steps.AddIndex(key);
-            steps.Plan.Notices.AddRange(needsIndex ? [PrimaryKeys.RowIdNotice(_table.Spec)] : []);
+            editor.AddIndex(key);
+            editor.Plan.Notices.AddRange(needsIndex ? [PrimaryKeys.RowIdNotice(_table.Spec)] : []);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class KeyPlanner(TableSteps steps)
         if (!former.IsEmpty && !ForeignKeySpecs.HasKey(_table.Spec, former))
         {
             var columns = former.Select(column => new IndexColumnSyntax(new(column, IsQuoted: true, alter.Offset)));
-            steps.AddIndex(_table.IndexOf(new(null, IndexForm.UniqueConstraint, [.. columns], alter.Offset)));
+            editor.AddIndex(_table.IndexOf(new(null, IndexForm.UniqueConstraint, [.. columns], alter.Offset)));
         }
     }
 
@@ -63,18 +63,18 @@ internal sealed class KeyPlanner(TableSteps steps)
     /// <param name="cascades">The statement has CASCADE.</param>
     public void Drop(string what, bool cascades)
     {
-        ForeignKeySteps.DropDependents(steps, _table.Spec with { PrimaryKeyName = "" }, what, cascades);
-        steps.NamePrimaryKey("");
-        steps.Plan.Drops.Add(new(steps.Before, cascades, ObjectUse.PrimaryKey));
+        ForeignKeyEditor.DropDependents(editor, _table.Spec with { PrimaryKeyName = "" }, what, cascades);
+        editor.NamePrimaryKey("");
+        editor.Plan.Drops.Add(new(editor.Before, cascades, ObjectUse.PrimaryKey));
     }
 
     /// <summary>Lets a table that is rewritten store its rows by a rowid, if its key was dropped.</summary>
     public void ReplaceDropped()
     {
-        if (steps.Rewrite.IsNeeded && PrimaryKeys.IsDropped(_table.Spec))
+        if (editor.Rewrite.IsNeeded && PrimaryKeys.IsDropped(_table.Spec))
         {
             var rowId = PrimaryKeys.NewRowId(name => _table.FindColumn(name) is not null);
-            steps.AddColumn(rowId);
+            editor.AddColumn(rowId);
             _table.Spec = _table.Spec with { PrimaryKey = [rowId.Name], PrimaryKeyName = null };
         }
     }
@@ -87,11 +87,11 @@ internal sealed class KeyPlanner(TableSteps steps)
         var (stored, hadRowId) = (_table.Spec.PrimaryKey, PrimaryKeys.HasRowId(_table.Spec));
         if (!columns.SequenceEqual(stored))
         {
-            steps.Rewrite.IsNeeded = true;
-            steps.Plan.Notices.AddRange(hadRowId ? [] : [ClientNotice(columns)]);
+            editor.Rewrite.IsNeeded = true;
+            editor.Plan.Notices.AddRange(hadRowId ? [] : [ClientNotice(columns)]);
         }
 
-        steps.NamePrimaryKey(name);
+        editor.NamePrimaryKey(name);
 
         // Every index contains the stored key.
         _table.Spec = _table.Spec with
@@ -100,9 +100,9 @@ internal sealed class KeyPlanner(TableSteps steps)
             Columns = [.. _table.Spec.Columns.Select(column => columns.Contains(column.Name) ? column with { Nullable = false } : column)],
             Indexes = [.. _table.Spec.Indexes.Select(index => index with { Storing = [.. index.Storing.Except(columns)] })],
         };
-        if (hadRowId && !steps.IsUsed(stored[0]) && !_table.Spec.ForeignKeys.Any(key => key.Columns.Contains(stored[0])))
+        if (hadRowId && !editor.IsUsed(stored[0]) && !_table.Spec.ForeignKeys.Any(key => key.Columns.Contains(stored[0])))
         {
-            steps.DropColumn(stored[0], cascades: false);
+            editor.DropColumn(stored[0], cascades: false);
         }
     }
 }

@@ -5,9 +5,9 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans the changes of the locality and the survival goal of an existing table.</summary>
-internal sealed class LocalityPlanner(TableSteps steps)
+internal sealed class LocalityPlanner(TableEditor editor)
 {
-    private readonly TableDraft _table = steps.Table;
+    private readonly TableDraft _table = editor.Table;
 
     public static bool IsPlacement(TableAction action) => action is TableAction.SetLocality or TableAction.SetSurvival;
 
@@ -15,13 +15,13 @@ internal sealed class LocalityPlanner(TableSteps steps)
     public void Add(ImmutableArray<TableAction> actions)
     {
         Check(actions);
-        steps.Plan.Offset = actions[0].Offset;
+        editor.Plan.Offset = actions[0].Offset;
         var locality = actions.OfType<TableAction.SetLocality>().SingleOrDefault() is { } set ? LocalityOf(set.Locality) : null;
         var move = actions.OfType<TableAction.SetSurvival>().LastOrDefault() is { } goal
             ? new TableMove(locality, new(NewTables.GoalOf(goal.SurvivesRegion)))
             : new TableMove(locality);
-        steps.Plan.Add(steps.StepOf(new MoveTable(_table.Name, move), now => IsInEffect(move, now.Spec)));
-        steps.Finish();
+        editor.Plan.Add(editor.SubcommandOf(new MoveTable(_table.Name, move), now => IsInEffect(move, now.Spec)));
+        editor.Finish();
     }
 
     private static bool IsInEffect(TableMove move, TableSpec table) =>
@@ -73,7 +73,7 @@ internal sealed class LocalityPlanner(TableSteps steps)
         }
 
         var name = locality.Name is { } given ? NameGivenColumn(given) : NameImplicitColumn(locality.Offset);
-        steps.FreeColumnName(name);
+        editor.FreeColumnName(name);
         return new TableLocality.RegionalByRow(name);
     }
 
@@ -93,7 +93,7 @@ internal sealed class LocalityPlanner(TableSteps steps)
     // The store moves a row to the one region by writing that into its region column.
     private void CheckOverwrite(TableLocality.RegionalByRow left, int offset)
     {
-        if (left.As is null && !_table.FindColumn(left.Column)!.Hidden && steps.Before.Becomes is null)
+        if (left.As is null && !_table.FindColumn(left.Column)!.Hidden && editor.Before.Becomes is null)
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
@@ -102,7 +102,7 @@ internal sealed class LocalityPlanner(TableSteps steps)
                 offset);
         }
 
-        steps.Plan.Notices.Add($"all rows move to one region, which overwrites the values of the column \"{left.Column}\""
+        editor.Plan.Notices.Add($"all rows move to one region, which overwrites the values of the column \"{left.Column}\""
             + (left.As is null ? "" : "; it is not computed any more"));
     }
 
@@ -113,7 +113,7 @@ internal sealed class LocalityPlanner(TableSteps steps)
             throw ColumnExists(name.Text, name.Offset);
         }
 
-        steps.Plan.Notices.Add($"the table has no column \"{name.Text}\", so it is added as a hidden column with the region of each row");
+        editor.Plan.Notices.Add($"the table has no column \"{name.Text}\", so it is added as a hidden column with the region of each row");
         return DefinitionNames.CheckedColumn(name);
     }
 
@@ -128,12 +128,12 @@ internal sealed class LocalityPlanner(TableSteps steps)
                 throw ColumnExists(name, offset);
             }
 
-            steps.DropColumn(name, cascades: false);
-            steps.Plan.Notices.Add($"the hidden column \"{name}\" of the earlier locality is replaced by a new one");
+            editor.DropColumn(name, cascades: false);
+            editor.Plan.Notices.Add($"the hidden column \"{name}\" of the earlier locality is replaced by a new one");
         }
         else if (name == ImplicitColumns.OtherRegion)
         {
-            steps.Plan.Notices.Add(
+            editor.Plan.Notices.Add(
                 $"the column \"{ImplicitColumns.Region}\" does not place the rows, but the hidden column \"{name}\" does");
         }
 
@@ -141,7 +141,7 @@ internal sealed class LocalityPlanner(TableSteps steps)
     }
 
     // True for a column that the catalog records as an earlier region column, unless the user has shown it or built on it since.
-    private bool IsLeftOver(ColumnSpec column) => column.Hidden && !steps.IsUsed(column.Name)
-        && steps.Before.IndexOf(column.Name) is >= 0 and var position && ReferenceEquals(steps.Before.Spec.Columns[position], column)
-        && steps.Before.FormerLayouts.Any(layout => layout.RegionColumnId == steps.Before.ColumnIds[position]);
+    private bool IsLeftOver(ColumnSpec column) => column.Hidden && !editor.IsUsed(column.Name)
+        && editor.Before.IndexOf(column.Name) is >= 0 and var position && ReferenceEquals(editor.Before.Spec.Columns[position], column)
+        && editor.Before.FormerLayouts.Any(layout => layout.RegionColumnId == editor.Before.ColumnIds[position]);
 }

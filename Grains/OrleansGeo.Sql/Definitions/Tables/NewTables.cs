@@ -39,7 +39,7 @@ internal static class NewTables
 
         foreach (var column in create.Columns.Where(column => column != region))
         {
-            GeneratedColumnSteps.Define(table, column);
+            GeneratedColumnEditor.Define(table, column);
         }
 
         foreach (var check in create.Constraints.OfType<CheckSyntax>())

@@ -34,17 +34,17 @@ internal sealed class RewritePlanner(TableDescriptor before)
         return isFirst;
     }
 
-    /// <summary>Replaces the steps of a plan. Those of foreign keys and triggers stay, because a rewrite keeps both.</summary>
+    /// <summary>Replaces the subcommands of a plan. Those of foreign keys and triggers stay, because a rewrite keeps both.</summary>
     public void Replace(DefinitionPlan plan, TableSpec next)
     {
-        var drops = plan.Steps.FindAll(
-            static step => step.Request is AlterTable { Alteration: TableAlteration.DropForeignKey } or DefinitionChange);
-        var later = plan.Steps.FindAll(static step => step.Request is AddForeignKey or ValidateForeignKey or ForeignKeyChange);
-        plan.Steps.Clear();
-        plan.Steps.AddRange(drops);
+        var drops = plan.Subcommands.FindAll(
+            static one => one.Request is AlterTable { Alteration: TableAlteration.DropForeignKey } or DefinitionChange);
+        var later = plan.Subcommands.FindAll(static one => one.Request is AddForeignKey or ValidateForeignKey or ForeignKeyChange);
+        plan.Subcommands.Clear();
+        plan.Subcommands.AddRange(drops);
         ImmutableArray<ColumnOrigin> origins = [.. next.Columns.Select(column => _origins[column.Name])];
-        plan.Add(new DefinitionStep.Replace(new TableReplacement.Rewrite(before, next, origins) { RenamesLabel = RenamesLabel }));
-        plan.Steps.AddRange(later);
+        plan.Add(new Subcommand.Replace(new TableReplacement.Rewrite(before, next, origins) { RenamesLabel = RenamesLabel }));
+        plan.Subcommands.AddRange(later);
         if (before.Spec.Expiry is { Column: null })
         {
             plan.Notices.Add($"the rows of \"{next.Name}\" are written again, so their time until they expire begins again");

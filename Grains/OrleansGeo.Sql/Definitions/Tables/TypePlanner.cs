@@ -9,22 +9,22 @@ namespace OrleansGeo.Sql.Definitions;
 /// <summary>
 /// Plans ALTER COLUMN … TYPE. If the stored values can stay, the store only tests whether they fit. Otherwise the rows are rewritten.
 /// </summary>
-internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
+internal sealed class TypePlanner(TableEditor editor, TableAction.SetType set)
 {
     private const int ShortDigitsMax = 28;
 
-    private readonly ColumnSpec _column = steps.Table.ColumnOf(set.Column);
-    private readonly StoredType _to = ColumnSpecs.TypeOf(set.Type, set.Collation, steps.Table.Catalog);
+    private readonly ColumnSpec _column = editor.Table.ColumnOf(set.Column);
+    private readonly StoredType _to = ColumnSpecs.TypeOf(set.Type, set.Collation, editor.Table.Catalog);
 
     private StoredType From => field ??= RowLayout.TypeOf(_column);
 
     private int Offset => set.Type.Offset;
 
-    private bool DecidesRegion => steps.Table.ComputesRegionFrom(_column.Name)
-        || (steps.Table.Spec.Locality as TableLocality.RegionalByRow)?.Column == _column.Name;
+    private bool DecidesRegion => editor.Table.ComputesRegionFrom(_column.Name)
+        || (editor.Table.Spec.Locality as TableLocality.RegionalByRow)?.Column == _column.Name;
 
-    private bool IsInForeignKey => steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name))
-        || steps.Before.Referrers.Any(one => one.ColumnIds.Contains(steps.Before.ColumnIds[steps.Before.IndexOf(_column.Name)]));
+    private bool IsInForeignKey => editor.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name))
+        || editor.Before.Referrers.Any(one => one.ColumnIds.Contains(editor.Before.ColumnIds[editor.Before.IndexOf(_column.Name)]));
 
     // As in PostgreSQL, the sequence of an identity gets the new type, and that of a serial does not.
     private bool ResetsSequenceType => _column is { SequenceType: not null, Sequence.Kind: not SequenceKind.Serial };
@@ -33,11 +33,11 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
     // Reads add the zeros of a declared scale. Without a rewrite, only a short number can get them as a part of its stored form.
     private bool LosesScaleOfLongNumbers => From.Sql is { Kind: TypeKind.Numeric, Precision: > ShortDigitsMax }
-        && _to.Sql is { Kind: TypeKind.Numeric, Scale: null } && !steps.Table.Spec.PrimaryKey.Contains(_column.Name);
+        && _to.Sql is { Kind: TypeKind.Numeric, Scale: null } && !editor.Table.Spec.PrimaryKey.Contains(_column.Name);
 
     public void Add()
     {
-        GeneratedColumnSteps.CheckTypeChange(steps.Table, set, _to.Sql);
+        GeneratedColumnEditor.CheckTypeChange(editor.Table, set, _to.Sql);
         if (_column.Sequence is { Kind: not SequenceKind.Serial })
         {
             ColumnSpecs.RequireIdentityType(_to.WithDomain, Offset);
@@ -50,19 +50,19 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         }
 
         var conversion = BindConversion();
-        if (!steps.Rewrite.TryNoteConversion(_column.Name, conversion))
+        if (!editor.Rewrite.TryNoteConversion(_column.Name, conversion))
         {
             throw new SqlException(SqlStates.FeatureNotSupported, $"cannot alter type of column \"{_column.Name}\" twice", Offset);
         }
 
         // The rows would be converted with the settings of the session, and the literals of a check with the defaults.
-        var usesSettings = conversion.Contains(steps.Table.Context.Times.Affects);
-        if (usesSettings && From.Sql.Kind != _to.Sql.Kind && steps.IsChecked(_column.Name))
+        var usesSettings = conversion.Contains(editor.Table.Context.Times.Affects);
+        if (usesSettings && From.Sql.Kind != _to.Sql.Kind && editor.IsChecked(_column.Name))
         {
             throw SqlException.Unsupported("a change of a checked column that depends on TimeZone, DateStyle or IntervalStyle", Offset);
         }
 
-        if (usesSettings && From.Sql.Kind != _to.Sql.Kind && steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
+        if (usesSettings && From.Sql.Kind != _to.Sql.Kind && editor.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
         {
             throw SqlException.Unsupported(
                 "a change of a column in a computed index that depends on TimeZone, DateStyle or IntervalStyle", Offset);
@@ -70,9 +70,9 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
         RequireUnused();
         RequireSameArguments();
-        ForeignKeySteps.Recreate(steps, _column.Name);
+        ForeignKeyEditor.Recreate(editor, _column.Name);
         var next = Converted();
-        if (KeepsStoredValues() && !(steps.Plan.PrefersRewrite && MayRound) && !usesSettings && !LosesScaleOfLongNumbers
+        if (KeepsStoredValues() && !(editor.Plan.PrefersRewrite && MayRound) && !usesSettings && !LosesScaleOfLongNumbers
             && KeepsFormOfDefault(next))
         {
             AddInPlace();
@@ -82,7 +82,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             AddRewrite();
         }
 
-        steps.Table.SetColumn(next);
+        editor.Table.SetColumn(next);
     }
 
     // Without a rewrite, the catalog converts the default itself. It cannot turn a constant into an expression, or give it a tree.
@@ -94,8 +94,8 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     // As in PostgreSQL, this holds also if the type stays.
     private void RequireUnused()
     {
-        var id = steps.Before.ColumnIds.ElementAtOrDefault(steps.Before.IndexOf(_column.Name));
-        var uses = steps.Table.Catalog.Objects.UsesOf(steps.Before.Identity).Where(static one => !one.Use.IsOfSerial);
+        var id = editor.Before.ColumnIds.ElementAtOrDefault(editor.Before.IndexOf(_column.Name));
+        var uses = editor.Table.Catalog.Objects.UsesOf(editor.Before.Identity).Where(static one => !one.Use.IsOfSerial);
         if (uses.FirstOrDefault(one => one.Use.Part == id) is ({ } user, var use))
         {
             throw new SqlException(
@@ -109,7 +109,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
         var computesAlike = From.Sql.Plain == _to.Sql.Plain
             || (From.Sql.SharesBehaviorWith(_to.Sql) && (From.Sql.IsString || (From.Sql.IsInteger && !MayRound)));
         if (!computesAlike
-            && steps.Table.Spec.Indexes.FirstOrDefault(one => !one.Functions.IsEmpty && one.Inputs.Contains(_column.Name)) is { } index)
+            && editor.Table.Spec.Indexes.FirstOrDefault(one => !one.Functions.IsEmpty && one.Inputs.Contains(_column.Name)) is { } index)
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
@@ -121,8 +121,8 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
 
     private Expression BindConversion()
     {
-        var before = steps.Before.Spec;
-        var value = steps.Table.Binder.Bind(
+        var before = editor.Before.Spec;
+        var value = editor.Table.Binder.Bind(
             set.Using ?? new ColumnSyntax([], set.Column, set.Column.Offset),
             new(PlaceKind.Conversion, before.Name, TableExpression.ColumnsOf(before), _to.Sql));
         return SchemaExpressions.Assign(value, _to.Sql);
@@ -132,16 +132,16 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private bool KeepsStoredValues() => _column.GeneratedAs is null && !ResetsSequenceType
         && (set.Using is not { } conversion || IsPlain(conversion))
         && Conversions.Exists(From.Sql, _to.Sql, CastContext.Assignment)
-        && (From == _to || !steps.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
-        && RowLayout.Of(steps.Before).Constraints.Calling?.Tests(steps.Before.IndexOf(_column.Name)) != true
-        && (Collation.HaveSameKeys(From.Sql, _to.Sql) || !steps.IsIndexed(_column.Name))
+        && (From == _to || !editor.Table.Spec.Indexes.Any(index => index.Inputs.Contains(_column.Name)))
+        && RowLayout.Of(editor.Before).Constraints.Calling?.Tests(editor.Before.IndexOf(_column.Name)) != true
+        && (Collation.HaveSameKeys(From.Sql, _to.Sql) || !editor.IsIndexed(_column.Name))
         && (From.Storage == _to.Storage || (DatumWidening.Widens(From.Storage, _to.Storage)
-            && !steps.Table.Spec.PrimaryKey.Contains(_column.Name) && !steps.IsIndexed(_column.Name) && !DecidesRegion
-            && !steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name)) && _column.Sequence is null));
+            && !editor.Table.Spec.PrimaryKey.Contains(_column.Name) && !editor.IsIndexed(_column.Name) && !DecidesRegion
+            && !editor.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(_column.Name)) && _column.Sequence is null));
 
     // A cast cuts a text that is too long, where an assignment refuses it.
     private bool IsPlain(ExpressionSyntax conversion) => conversion is CastSyntax cast
-        ? IsColumn(cast.Operand) && TypeResolution.Find(cast.Type, steps.Table.Catalog) is { Domain: null } type
+        ? IsColumn(cast.Operand) && TypeResolution.Find(cast.Type, editor.Table.Catalog) is { Domain: null } type
             && type.Plain == _to.Sql.Plain
             && (cast.Type.Modifiers.IsEmpty
                 || (type == _to.Sql.WithCollation(null) && !(MayRound && (type.Element ?? type).IsString)))
@@ -153,18 +153,18 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
     private void AddInPlace()
     {
         var name = _column.Name;
-        steps.FreeColumn(name);
-        var call = TypeChanges.RequestFor(steps.Table.Name, _column.WithType(_to.WithDomain));
-        steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
-        steps.Plan.MayRound |= MayRound;
+        editor.FreeColumn(name);
+        var call = TypeChanges.RequestFor(editor.Table.Name, _column.WithType(_to.WithDomain));
+        editor.Plan.Add(editor.SubcommandOf(call, now => now.Spec.Columns.Any(one => one.Name == name && one.SqlType == call.SqlType)));
+        editor.Plan.MayRound |= MayRound;
         if (From.Storage != _to.Storage)
         {
-            steps.Alter(new TableAlteration.DropFormerType(name));
+            editor.Alter(new TableAlteration.DropFormerType(name));
         }
 
         if (From.Sql.Kind == TypeKind.Char && _to.Sql.Kind != TypeKind.Char)
         {
-            ForeignKeySteps.ValidateReferrers(steps, name);
+            ForeignKeyEditor.ValidateReferrers(editor, name);
         }
     }
 
@@ -183,7 +183,7 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
             throw SqlException.Unsupported($"{change} of a column in a foreign key", Offset);
         }
 
-        steps.Rewrite.IsNeeded = true;
+        editor.Rewrite.IsNeeded = true;
     }
 
     // As in PostgreSQL, USING does not apply to the default, and the default keeps its expression.
@@ -210,6 +210,6 @@ internal sealed class TypePlanner(TableSteps steps, TableAction.SetType set)
                 Offset);
         }
 
-        return value is null ? next : ColumnSpecs.WithDefault(next, value, _column.DefaultFunction ?? "", steps.Table);
+        return value is null ? next : ColumnSpecs.WithDefault(next, value, _column.DefaultFunction ?? "", editor.Table);
     }
 }

@@ -13,9 +13,9 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
         static (one, other) => Encoding.UTF8.GetBytes(one.Name).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other.Name)));
 
     /// <summary>Plans ENABLE or DISABLE TRIGGER.</summary>
-    public static void Set(TableSteps steps, TableAction.SetTriggers set)
+    public static void Set(TableEditor editor, TableAction.SetTriggers set)
     {
-        var table = steps.Table.Spec;
+        var table = editor.Table.Spec;
         var named = set.Trigger is { } name ? Find(table, name) ?? throw Missing(table, name) : null;
         if (set.IsForReplication)
         {
@@ -24,16 +24,16 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
 
         if (named is null && !set.KeepsForeignKeys)
         {
-            ForeignKeySteps.SetTriggers(steps, set.IsDisabled);
+            ForeignKeyEditor.SetTriggers(editor, set.IsDisabled);
         }
 
-        Change(steps, one => (named ?? one).Id == one.Id ? one with { IsDisabled = set.IsDisabled } : one);
+        Change(editor, one => (named ?? one).Id == one.Id ? one with { IsDisabled = set.IsDisabled } : one);
     }
 
     /// <summary>Gives a tree to each condition that has only a text and needs some column to have its enum.</summary>
-    public static void BindTexts(TableSteps steps) => Change(steps, one =>
-        one.Tree is null && TriggerConditions.Bind(one, steps.Before) is { } bound && bound.Contains(HasEnum)
-        && TriggerConditions.With(one, bound, steps.Before, storesTree: true) is { Tree.Links.IsEmpty: false } next ? next : one);
+    public static void BindTexts(TableEditor editor) => Change(editor, one =>
+        one.Tree is null && TriggerConditions.Bind(one, editor.Before) is { } bound && bound.Contains(HasEnum)
+        && TriggerConditions.With(one, bound, editor.Before, storesTree: true) is { Tree.Links.IsEmpty: false } next ? next : one);
 
     public void Add(TriggerStatement statement)
     {
@@ -61,26 +61,26 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
                 }
 
                 var renamed = former with { Name = name.Text };
-                plan.Add(StepOf(table, table.Spec with { Triggers = found.Triggers.Replace(former, renamed) }, "changeTrigger"));
+                plan.Add(SubcommandOf(table, table.Spec with { Triggers = found.Triggers.Replace(former, renamed) }, "changeTrigger"));
                 break;
             default:
-                plan.Add(StepOf(table, ObjectUses.Without(table.Spec, UserKind.Trigger, former.Id), "dropTrigger"));
+                plan.Add(SubcommandOf(table, ObjectUses.Without(table.Spec, UserKind.Trigger, former.Id), "dropTrigger"));
                 break;
         }
     }
 
     private static bool HasEnum(Expression node) => node.Type.Definition is not null;
 
-    private static void Change(TableSteps steps, Func<TriggerSpec, TriggerSpec> change)
+    private static void Change(TableEditor editor, Func<TriggerSpec, TriggerSpec> change)
     {
-        var table = steps.Table.Spec;
+        var table = editor.Table.Spec;
         var next = ImmutableArray.CreateRange(table.Triggers, change);
         if (!next.SequenceEqual(table.Triggers))
         {
-            // One step has all such actions. It comes first, because it requires that its table is as planned.
-            steps.Table.Spec = table with { Triggers = next };
-            steps.Plan.Steps.RemoveAll(step => step is DefinitionStep.OnDefinition { Action: "changeTrigger" });
-            steps.Plan.Steps.Insert(0, StepOf(steps.Before, steps.Before.Spec with { Triggers = next }, "changeTrigger"));
+            // One subcommand has all such actions. It comes first, because it requires that its table is as planned.
+            editor.Table.Spec = table with { Triggers = next };
+            editor.Plan.Subcommands.RemoveAll(one => one is Subcommand.OnDefinition { Action: "changeTrigger" });
+            editor.Plan.Subcommands.Insert(0, SubcommandOf(editor.Before, editor.Before.Spec with { Triggers = next }, "changeTrigger"));
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
         SqlStates.DuplicateObject,
         $"trigger \"{name.Text}\" for table \"{QualifiedNames.LocalOf(table.Name)}\" already exists", name.Offset);
 
-    private static DefinitionStep.OnDefinition StepOf(TableDescriptor table, TableSpec next, string action) =>
+    private static Subcommand.OnDefinition SubcommandOf(TableDescriptor table, TableSpec next, string action) =>
         new(new(table, next with { Triggers = next.Triggers.Sort(s_byName) }), action);
 
     private static int CharsOf(TriggerSpec trigger) =>
@@ -120,6 +120,6 @@ internal sealed class TriggerPlanner(DefinitionCatalog catalog, EvaluationContex
         }
 
         plan.Notices.AddRange(new CodeWarnings(catalog, context).OfTrigger(table with { Spec = next }, trigger.Spec));
-        plan.Add(StepOf(table, next, "changeTrigger") with { Sources = [table, trigger.Function] });
+        plan.Add(SubcommandOf(table, next, "changeTrigger") with { Sources = [table, trigger.Function] });
     }
 }

@@ -5,15 +5,15 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans CREATE DOMAIN, and the changes of the default and the constraints of a domain.</summary>
-internal sealed class DomainPlanner(TypeSteps steps)
+internal sealed class DomainPlanner(TypeEditor editor)
 {
     public void Create(CreateDomainStatement create)
     {
-        var identity = steps.IdentityOf(create.Name);
-        var baseType = ColumnSpecs.TypeOf(create.Value.Type, collation: null, steps.Catalog).WithDomain;
+        var identity = editor.IdentityOf(create.Name);
+        var baseType = ColumnSpecs.TypeOf(create.Value.Type, collation: null, editor.Catalog).WithDomain;
         var value = create.Value.Default is { } written ? DefaultOf(written, baseType) : baseType.Domain?.Rules.Default;
         var domain = new DomainType(identity, baseType, new(IsRequired: create.Value.IsNullable == false, value, []));
-        steps.Create(create.Checks.Aggregate(domain, (before, check) => With(before, WithCheck(before, check))));
+        editor.Create(create.Checks.Aggregate(domain, (before, check) => With(before, WithCheck(before, check))));
     }
 
     public void Alter(TableDescriptor record, DomainType domain, TypeAction action)
@@ -38,7 +38,7 @@ internal sealed class DomainPlanner(TypeSteps steps)
         var comments = CommentsAfter(action, domain, record.Spec.DomainComments);
         if (!next.Equals(domain) || comments != record.Spec.DomainComments)
         {
-            steps.Redefine(record, TypeRecords.With(record.Spec, steps.AsStored(next)) with { DomainComments = comments });
+            editor.Redefine(record, TypeRecords.With(record.Spec, editor.AsStored(next)) with { DomainComments = comments });
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class DomainPlanner(TypeSteps steps)
     {
         if (!Has(domain, name.Text))
         {
-            steps.Plan.Skip(ifExists, new(
+            editor.Plan.Skip(ifExists, new(
                 SqlStates.UndefinedObject, $"constraint \"{name.Text}\" of domain \"{domain.Identity.Name}\" does not exist", name.Offset));
         }
 
@@ -89,7 +89,7 @@ internal sealed class DomainPlanner(TypeSteps steps)
         if (next.Values.Sum(static text => text.Length) > TableComments.CharsMax)
         {
             throw new SqlException(
-                SqlStates.LimitExceeded, $"the comments of a domain can have {TableComments.CharsMax} characters", steps.Plan.Offset);
+                SqlStates.LimitExceeded, $"the comments of a domain can have {TableComments.CharsMax} characters", editor.Plan.Offset);
         }
 
         return next;
@@ -122,7 +122,7 @@ internal sealed class DomainPlanner(TypeSteps steps)
     // A cast tests a value at once, in code that has neither a catalog nor a session.
     private DomainRule Bind(string name, WrittenExpression written, ExpressionPlace place, SqlType baseType)
     {
-        var bound = new DefinitionBinder(steps.Catalog, steps.Context).Bind(written, place);
+        var bound = new DefinitionBinder(editor.Catalog, editor.Context).Bind(written, place);
         if (bound.NeedsSession() || (place.Kind == PlaceKind.Check && !bound.IsImmutable()))
         {
             throw SqlException.Unsupported(

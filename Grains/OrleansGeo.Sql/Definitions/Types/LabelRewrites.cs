@@ -6,7 +6,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans the work of RENAME VALUE on the users of an enum. Rows store labels, so each table is rewritten.</summary>
-internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.RenameLabel rename)
+internal sealed class LabelRewrites(TypeEditor editor, EnumType to, TypeAction.RenameLabel rename)
 {
     private readonly RenamedLabel _renamed = new(to, rename.Label, rename.Next);
 
@@ -15,7 +15,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
         var (found, seen) = (new List<TableDescriptor> { type }, new HashSet<long>());
         for (var i = 0; i < found.Count; i++)
         {
-            var users = steps.Catalog.Objects.UsesOf(found[i].Identity).Select(static one => one.User);
+            var users = editor.Catalog.Objects.UsesOf(found[i].Identity).Select(static one => one.User);
             found.AddRange(users.Where(user => seen.Add(user.Identity)));
         }
 
@@ -25,7 +25,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
         {
             if (!TableLocalityChanges.AreSame(user, user with { Spec = next }))
             {
-                steps.Redefine(user, next, user.Spec.View is null ? "changeType" : "changeView");
+                editor.Redefine(user, next, user.Spec.View is null ? "changeType" : "changeView");
             }
         }
 
@@ -48,15 +48,15 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
         if (user.PendingChecks.Any(static pending => pending.Check.Tree?.Links.Any(static link => link.Type is not null) == true))
         {
             throw new SqlException(
-                SqlStates.ObjectInUse, $"a new check of {user.Spec.Name} is testing its rows; wait until that ends", steps.Plan.Offset);
+                SqlStates.ObjectInUse, $"a new check of {user.Spec.Name} is testing its rows; wait until that ends", editor.Plan.Offset);
         }
 
-        var regions = steps.Catalog.Database.Regions.Concat(user.Partitions.Select(static one => one.Region));
+        var regions = editor.Catalog.Database.Regions.Concat(user.Partitions.Select(static one => one.Region));
         if (_renamed.IsIn(RegionTypes.EnumOf(user.Spec, user.Spec.Locality)?.Type) && regions.Contains(rename.Label))
         {
             throw new SqlException(
                 SqlStates.InvalidTableDefinition,
-                $"the label \"{rename.Label}\" is a region, so the region column of {user.Spec.Name} needs it", steps.Plan.Offset);
+                $"the label \"{rename.Label}\" is a region, so the region column of {user.Spec.Name} needs it", editor.Plan.Offset);
         }
 
         var next = _renamed.ApplyTo(user);
@@ -91,7 +91,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
 
     private ViewSpec WithLiterals(string view, ViewSpec spec)
     {
-        var (tables, types) = (steps.Catalog.ForQueries(), new LiteralTypes());
+        var (tables, types) = (editor.Catalog.ForQueries(), new LiteralTypes());
         var named = tables.FindTable(view)!.View!;
         ViewBinder.BindAlone(named, tables, new() { Literals = types });
 
@@ -109,7 +109,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
     // A routine from before cluster version 4 has only the texts of its defaults.
     private RoutineSpec WithLiterals(RoutineSpec stored, SqlRoutine routine)
     {
-        var (syntax, names) = (routine.Syntax, steps.Catalog.ForRoutine(routine.Syntax));
+        var (syntax, names) = (routine.Syntax, editor.Catalog.ForRoutine(routine.Syntax));
         if (!stored.Defaults.IsEmpty || !syntax.Parameters.Any(one => MayBeIn(one.DefaultText ?? "")))
         {
             return stored;
@@ -129,10 +129,10 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
         }
     }
 
-    // A rewrite replaces all steps of its plan, so each table gets its own.
+    // A rewrite replaces all subcommands of its plan, so each table gets its own.
     private void Rewrite(TableDescriptor table, TableSpec next)
     {
-        var own = new TableSteps(new(steps.Catalog, next, steps.Context), new() { Offset = steps.Plan.Offset });
+        var own = new TableEditor(new(editor.Catalog, next, editor.Context), new() { Offset = editor.Plan.Offset });
 
         // No row has the label in its region column.
         var region = (next.Locality as TableLocality.RegionalByRow)?.Column;
@@ -143,7 +143,7 @@ internal sealed class LabelRewrites(TypeSteps steps, EnumType to, TypeAction.Ren
 
         (own.Rewrite.IsNeeded, own.Rewrite.RenamesLabel) = (true, true);
         own.FinishRewrite();
-        steps.Plan.Steps.AddRange(own.Plan.Steps.Select(step => step with { Sources = [table] }));
-        steps.Plan.Notices.AddRange(own.Plan.Notices);
+        editor.Plan.Subcommands.AddRange(own.Plan.Subcommands.Select(one => one with { Sources = [table] }));
+        editor.Plan.Notices.AddRange(own.Plan.Notices);
     }
 }

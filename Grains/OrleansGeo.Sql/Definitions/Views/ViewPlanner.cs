@@ -75,7 +75,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
         if (!catalog.IsTaken(name))
         {
             var record = RowlessObjects.TableOf(name, RecordKind.View) with { View = view.Spec, Uses = view.Uses };
-            plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)) { Sources = view.Sources });
+            plan.Add(new Subcommand.OnTable(new CreateTable(catalog.Database.Name, record)) { Sources = view.Sources });
             return;
         }
 
@@ -133,7 +133,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
         var columns = view.Spec.Columns.Select((column, i) => column with { Comment = before.ElementAtOrDefault(i)?.Comment });
         var uses = view.Uses.AddRange(old.Spec.Uses.Where(static use => use.User == UserKind.Trigger));
         var next = old.Spec with { View = view.Spec with { Columns = [.. columns] }, Uses = uses };
-        plan.Add(new DefinitionStep.OnDefinition(new(old, next), "changeView") { Sources = view.Sources });
+        plan.Add(new Subcommand.OnDefinition(new(old, next), "changeView") { Sources = view.Sources });
     }
 
     private void Drop(DropViewStatement drop)
@@ -161,7 +161,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
                 SqlStates.LimitExceeded, $"the comments of a view can have {TableComments.CharsMax} characters", plan.Offset);
         }
 
-        plan.Add(new DefinitionStep.OnDefinition(new(view, next), "setComment"));
+        plan.Add(new Subcommand.OnDefinition(new(view, next), "setComment"));
     }
 
     private void Alter(AlterTableStatement alter)
@@ -191,7 +191,7 @@ internal sealed class ViewPlanner(DefinitionCatalog catalog, EvaluationContext c
                     throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name.Text}\" already exists", name.Offset);
                 }
 
-                plan.Add(new DefinitionStep.OnDefinition(new(view, next), "changeView"));
+                plan.Add(new Subcommand.OnDefinition(new(view, next), "changeView"));
                 break;
             case TableAction.SetDefault or TableAction.WithoutEffect:
                 throw SqlException.Unsupported("a default or an option for a view or its column", alter.Actions[0].Offset);

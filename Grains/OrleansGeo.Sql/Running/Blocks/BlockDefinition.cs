@@ -57,7 +57,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
                 var database = statement is DatabaseStatement ? view.Databases.GetValueOrDefault(changed) : DatabaseIn(view, draft);
                 var plan = DefinitionPlanner.Plan(statement, database, view, context, view.Version, text.Connection);
                 var isOwn = TemporaryStatements.ChangesOnlyOwn(plan, text.Connection);
-                (isAllowed, needsCatalog) = (mayDefine || isOwn, !block.HasCurrentCatalog && !(isOwn && (creates || plan.Steps.Count > 0)));
+                isAllowed = mayDefine || isOwn;
+                needsCatalog = !block.HasCurrentCatalog && !(isOwn && (creates || plan.Subcommands.Count > 0));
                 return isAllowed && !needsCatalog ? plan : new();
             }
             catch (SqlException failure) when (!block.HasCurrentCatalog && !(creates && failure.State == SqlStates.DuplicateTable))

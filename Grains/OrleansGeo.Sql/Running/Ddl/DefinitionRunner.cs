@@ -53,7 +53,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
     public static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
         statement is DatabaseStatement named ? QualifiedNames.PartOf(named.Name.Text) : request.Database;
 
-    /// <summary>Returns null if the caller has the right for a change, so that no statement is refused after its first steps.</summary>
+    /// <summary>Returns null if the caller has the right for a change, so that no statement is refused half way.</summary>
     public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
     {
         var database = DatabaseOf(request, statement);
@@ -102,7 +102,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         return await RunAsync(request with { IdempotencyKey = key }, statement);
     }
 
-    private TableDescriptor? HeldTableOf(DefinitionPlan plan) => plan.Steps
-        .Select(step => step.Table is { } table ? sql.Core.View.FindTable(table)?.Info : null)
+    private TableDescriptor? HeldTableOf(DefinitionPlan plan) => plan.Subcommands
+        .Select(one => one.Table is { } table ? sql.Core.View.FindTable(table)?.Info : null)
         .FirstOrDefault(static table => table?.Hold is not null);
 }

@@ -15,10 +15,10 @@ internal static class DraftPlacement
     /// <exception cref="SqlException">A move is wrong, or cannot be part of the transaction.</exception>
     public static void ReplaceMoves(DefinitionPlan plan, SystemView view, CatalogDraft draft)
     {
-        foreach (var step in plan.Steps.FindAll(static step => step.Request is MoveTable))
+        foreach (var one in plan.Subcommands.FindAll(static one => one.Request is MoveTable))
         {
-            var (table, move) = (HeldTables.WithoutHold(view.FindTable(step.Table!.Value)!.Info), ((MoveTable)step.Request).Move);
-            plan.Steps.Remove(step);
+            var (table, move) = (HeldTables.WithoutHold(view.FindTable(one.Table!.Value)!.Info), ((MoveTable)one.Request).Move);
+            plan.Subcommands.Remove(one);
             if (TableLocalityChanges.IsApplied(table, move))
             {
                 continue;
@@ -29,10 +29,10 @@ internal static class DraftPlacement
                 && move.Locality is not (null or TableLocality.RegionalByRow);
             if (leavesByRow || !draft.HasCreated(table))
             {
-                throw BlockErrors.NotAlone($"moving the rows of table \"{QualifiedNames.LocalOf(table.Spec.Name)}\"", step.Offset);
+                throw BlockErrors.NotAlone($"moving the rows of table \"{QualifiedNames.LocalOf(table.Spec.Name)}\"", one.Offset);
             }
 
-            plan.Add(new DefinitionStep.Replace(RewriteOf(table, move, draft.Database.Spec, step.Offset)));
+            plan.Add(new Subcommand.Replace(RewriteOf(table, move, draft.Database.Spec, one.Offset)));
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
     private HlcTimestamp _now;
     private SqlConnection? _connection;
 
-    /// <summary>The steps of the last plan, as the audit log names them.</summary>
+    /// <summary>The subcommands of the last plan, as the audit log names them.</summary>
     public ImmutableArray<AuditName> Changes { get; private set; } = [];
 
     /// <summary>True if the commit follows at once, so that closing a table early costs others nothing.</summary>
@@ -62,7 +62,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
             SqlErrors.ThrowIf(draft.FindLoss() ?? DraftPublication.FindTakenName(_core.View, draft.Transaction.Definitions));
             var view = draft.View;
             var plan = await sql.Planning.RunAsync(scope, () => makePlan(view));
-            (Changes, _times) = ([.. plan.Steps.Select(static step => step.Audited)], plan.Times);
+            (Changes, _times) = ([.. plan.Subcommands.Select(static one => one.Audited)], plan.Times);
             (_now, _connection) = (plan.Now ?? _core.Defaults.Clock.Read(), plan.Connection);
             DraftPlacement.ReplaceMoves(plan, view, draft);
 
@@ -78,7 +78,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
                 SqlErrors.ThrowIf(error);
                 try
                 {
-                    await CompleteAsync(scope, edits, causes, deferred, isOnlyStep: plan.Steps.Count == 1);
+                    await CompleteAsync(scope, edits, causes, deferred, isAlone: plan.Subcommands.Count == 1);
                     if (!plan.IsPreparation)
                     {
                         return plan.Notices;
@@ -130,7 +130,7 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
 
     private async Task<CatalogEdits> BeginEditsAsync(RequestState scope, DefinitionPlan plan, SystemView view)
     {
-        var ids = plan.Steps.ToLookup(TemporaryStatements.IsInSession, step => step.Edit.IdsIn(draft.Database.Spec));
+        var ids = plan.Subcommands.ToLookup(TemporaryStatements.IsInSession, one => one.Edit.IdsIn(draft.Database.Spec));
         if (ids.Contains(true) && draft.Temporary is null)
         {
             throw TemporaryStatements.NeedsConnection(plan.Offset);
@@ -164,23 +164,23 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         }
     }
 
-    // Returns the step of each piece of work.
-    private static List<DefinitionStep> Apply(DefinitionPlan plan, CatalogEdits edits)
+    // Returns the subcommand of each piece of work.
+    private static List<Subcommand> Apply(DefinitionPlan plan, CatalogEdits edits)
     {
-        var causes = new List<DefinitionStep>();
-        foreach (var step in plan.Steps)
+        var causes = new List<Subcommand>();
+        foreach (var subcommand in plan.Subcommands)
         {
-            if (edits.Apply(step.Edit) is { } refusal)
+            if (edits.Apply(subcommand.Edit) is { } refusal)
             {
-                if (step.Excuse?.Code != refusal.Code)
+                if (subcommand.Excuse?.Code != refusal.Code)
                 {
-                    throw DdlErrors.Of(refusal, step.Offset);
+                    throw DdlErrors.Of(refusal, subcommand.Offset);
                 }
 
-                plan.Notices.Add(step.Excuse.Value.Notice);
+                plan.Notices.Add(subcommand.Excuse.Value.Notice);
             }
 
-            causes.AddRange(Enumerable.Repeat(step, edits.Work.Count - causes.Count));
+            causes.AddRange(Enumerable.Repeat(subcommand, edits.Work.Count - causes.Count));
         }
 
         if (edits.Finish() is { } broken)
@@ -189,11 +189,11 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         }
 
         // The columns of a changed domain may need tests too.
-        return [.. causes, .. edits.Work.Skip(causes.Count).Select(_ => plan.Steps[^1])];
+        return [.. causes, .. edits.Work.Skip(causes.Count).Select(_ => plan.Subcommands[^1])];
     }
 
     private async Task CompleteAsync(
-        RequestState scope, CatalogEdits edits, List<DefinitionStep> causes, DeferredChecks deferred, bool isOnlyStep)
+        RequestState scope, CatalogEdits edits, List<Subcommand> causes, DeferredChecks deferred, bool isAlone)
     {
         var (transaction, before) = (draft.Transaction, draft.Transaction.Mark);
         draft.Define(edits.Changed);
@@ -201,12 +201,12 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
         transaction.Databases = transaction.Databases.Then(edits.Databases);
         draft.UpdateTransaction();
         var calls = new DraftCalls(sql, draft, before.Definitions, edits.Changed.Values, _connection);
-        foreach (var (work, step) in edits.Work.Zip(causes))
+        foreach (var (work, subcommand) in edits.Work.Zip(causes))
         {
             var validations = new DraftValidations(_core, sql.Drafts, draft, _holds, calls.EvaluateAsync);
             var error = await (work switch
             {
-                RowWork.TestRows test when IsEnforced(test, step) => validations.TestEnforcedAsync(scope, test),
+                RowWork.TestRows test when IsEnforced(test, subcommand) => validations.TestEnforcedAsync(scope, test),
                 RowWork.TestRows test => validations.TestAsync(scope, test),
                 RowWork.ContinueCounter next => new DraftCounters(_core, sql.Drafts, draft, _holds).ContinueAsync(scope, next),
                 RowWork.Replace replace => ReplaceAsync(scope, replace, edits, calls.EvaluateAsync),
@@ -217,12 +217,12 @@ internal sealed class DraftRun(SqlServices sql, CatalogDraft draft)
                 transaction.ReturnTo(before);
                 draft.UpdateTransaction();
                 throw error.Code != DraftServices.ViolationCode ? new StoreFailedException(ErrorOf(error))
-                    : (step as DefinitionStep.Operation)?.Violation?.At(step.Offset) ?? DdlErrors.Of(error, step.Offset);
+                    : (subcommand as Subcommand.Operation)?.Violation?.At(subcommand.Offset) ?? DdlErrors.Of(error, subcommand.Offset);
             }
         }
 
         // All writes obey a published key, unless this block has changed or written its tables.
-        bool IsEnforced(RowWork.TestRows test, DefinitionStep step) => isOnlyStep && step.Request is ValidateForeignKey
+        bool IsEnforced(RowWork.TestRows test, Subcommand subcommand) => isAlone && subcommand.Request is ValidateForeignKey
             && test.Tables.All(table => !before.Definitions.ContainsKey(table.Id) && !draft.HasWritten(table));
 
         static GeoError ErrorOf(GeoError error) => GatewayServices.IsOutdated(error) ? OpenTransactionErrors.TableChanged : error;

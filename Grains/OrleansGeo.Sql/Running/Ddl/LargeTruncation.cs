@@ -69,7 +69,7 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         }
 
         var run = new DraftRun(sql, await block.DraftAsync(_scope, mayBeTemporary: true));
-        await ReplanningAsync(run.RunAsync(_scope, view => new() { Steps = [.. Steps(), .. Restarts(view)] }));
+        await ReplanningAsync(run.RunAsync(_scope, view => new() { Subcommands = [.. Subcommands(), .. Restarts(view)] }));
         return Result;
     }
 
@@ -88,21 +88,21 @@ internal sealed class LargeTruncation(SqlServices sql, PartRequest request, Part
         }
     }
 
-    private DefinitionStep[] Steps()
+    private Subcommand[] Subcommands()
     {
         var along = plan.Truncated.Select(static table => table.Identity).ToImmutableHashSet();
         return
         [
             .. plan.Truncated.Select(table =>
-                new DefinitionStep.Replace(new TableReplacement.Truncate(HeldTables.WithoutHold(table), RestartsIdentity, along))),
+                new Subcommand.Replace(new TableReplacement.Truncate(HeldTables.WithoutHold(table), RestartsIdentity, along))),
         ];
     }
 
-    private IEnumerable<DefinitionStep> Restarts(SystemView view) =>
+    private IEnumerable<Subcommand> Restarts(SystemView view) =>
         from table in RestartsIdentity ? plan.Truncated : []
         from sequence in ObjectGraph.Of(view, table.Database).OwnedBy(table.Spec.Columns)
         let counter = sequence.Spec.Columns[0]
-        select new DefinitionStep.OnSequence(new SequenceChange.SetOptions(
+        select new Subcommand.OnSequence(new SequenceChange.SetOptions(
             new(table.Database, sequence.Spec.Name), counter, counter with { SequenceRestart = counter.Sequence!.Start }));
 
     private async Task<bool> IsLargeAsync()

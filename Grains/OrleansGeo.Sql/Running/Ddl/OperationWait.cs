@@ -10,9 +10,9 @@ namespace OrleansGeo.Sql.Running;
 /// </summary>
 /// <param name="sql">The parts of SQL.</param>
 /// <param name="request">The circumstances of the statement.</param>
-/// <param name="step">The step of its plan.</param>
+/// <param name="subcommand">The subcommand of its plan.</param>
 /// <param name="begun">The operation. Reading it from the store needs a right for the whole cluster, so the node's view is read.</param>
-internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, DefinitionStep.Operation step, OperationInfo begun)
+internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, Subcommand.Operation subcommand, OperationInfo begun)
 {
     private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(2);
 
@@ -27,11 +27,11 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
     private readonly RequestState _scope = request.Scope;
     private readonly JobWaits _jobs = new(sql.Core, waiter: null);
 
-    /// <summary>False if the statement has further steps.</summary>
-    public bool IsLastStep { get; init; }
+    /// <summary>False if the statement has further subcommands.</summary>
+    public bool IsLast { get; init; }
 
     // To undo the drop of an index would be to build it again.
-    private bool CanBeUndone => step.Call is not WorkOnIndex { Work: IndexWork.Drop };
+    private bool CanBeUndone => subcommand.Call is not WorkOnIndex { Work: IndexWork.Drop };
 
     private bool HasTimedOut => _scope.Remaining < s_timerError
         && _scope.Options.Link?.Ending is null && !_scope.Cancellation.IsCancellationRequested
@@ -57,7 +57,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
         {
             if (operation.HasEnded)
             {
-                return step.ErrorOf(operation);
+                return subcommand.ErrorOf(operation);
             }
 
             if (await _core.AwaitViewAsync(_scope, _core.View.Applied.Next) is not null)
@@ -73,7 +73,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
         }
 
         // The statement may have succeeded, and a later one may have removed its effect.
-        if (begun.State == OperationState.Done || step.IsInEffect(_core.View))
+        if (begun.State == OperationState.Done || subcommand.IsInEffect(_core.View))
         {
             return null;
         }
@@ -82,7 +82,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
             SqlStates.WrongObjectState,
             $"the result of the operation {begun.Id} ({begun.What}) is not kept any more, and the table does not have its change: it has "
             + "failed, or the table was changed again; check the table, and send the missing statements with a new idempotency key",
-            step.Offset);
+            subcommand.Offset);
     }
 
     private async Task<SqlException?> CancelAsync(string state, string reason)
@@ -101,7 +101,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
         var operation = _core.View.Operations.GetValueOrDefault(begun.Id);
         if (operation is { HasEnded: true, State: not OperationState.Cancelled })
         {
-            return step.ErrorOf(operation);
+            return subcommand.ErrorOf(operation);
         }
 
         if (operation is not { HasEnded: true } && !cancelled.IsOk)
@@ -110,7 +110,7 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
         }
 
         var undoing = operation is { HasEnded: true } ? "was undone" : "is being undone";
-        return new(state, $"{reason}; the operation {begun.Id} {undoing}", step.Offset);
+        return new(state, $"{reason}; the operation {begun.Id} {undoing}", subcommand.Offset);
     }
 
     // After the end of the operation, the client can retry at once. But a transaction may hold up the undoing too.
@@ -126,6 +126,6 @@ internal sealed class OperationWait(SqlServices sql, DefinitionRequest request, 
 
     private StoreFailedException Continues() => DdlErrors.Unknown(
         $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
-        + (IsLastStep ? "watch the operation" : $"{PlanRun.Partly}, and its later steps will not run; check the table")
+        + (IsLast ? "watch the operation" : $"{PlanRun.Partly}, and its later subcommands will not run; check the table")
         + (_scope.Options.IdempotencyKey is null ? "" : ", or retry the request with the same idempotency key"), begun.Id);
 }

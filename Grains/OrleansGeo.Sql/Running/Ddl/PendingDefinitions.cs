@@ -29,14 +29,14 @@ internal static class PendingDefinitions
             return deferred;
         }
 
-        RequireNone(deferred, plan.Steps.Where(static step => !KeepsRows(step)).Select(TableOf).OfType<TableDescriptor>());
+        RequireNone(deferred, plan.Subcommands.Where(static one => !KeepsRows(one)).Select(TableOf).OfType<TableDescriptor>());
         var names = plan.DroppedKeys.ToDictionary(
             key => new ForeignKeyName(before.TableOf(key.Table)!.Info.Identity, key.Name), static _ => default(string));
-        foreach (var step in plan.Steps)
+        foreach (var subcommand in plan.Subcommands)
         {
-            if (step.Request is AlterTable { Alteration: TableAlteration.RenameForeignKey rename })
+            if (subcommand.Request is AlterTable { Alteration: TableAlteration.RenameForeignKey rename })
             {
-                names[new(TableOf(step)!.Identity, rename.Key)] = rename.Name;
+                names[new(TableOf(subcommand)!.Identity, rename.Key)] = rename.Name;
             }
         }
 
@@ -44,7 +44,7 @@ internal static class PendingDefinitions
         return names.Aggregate(kept, static (all, one) => all.WithModeMoved(one.Key, one.Value))
             .WithPending([.. deferred.Pending.Select(one => Follow(one, names, before, edits)).OfType<PendingChecks>()]);
 
-        TableDescriptor? TableOf(DefinitionStep step) => step.Table is { } name ? before.FindTable(name)?.Info : null;
+        TableDescriptor? TableOf(Subcommand subcommand) => subcommand.Table is { } name ? before.FindTable(name)?.Info : null;
     }
 
     // Returns null if one of the tables is dropped, so that no child can lack its parent.
@@ -73,12 +73,12 @@ internal static class PendingDefinitions
     }
 
     // A key that is dropped is judged with its checks.
-    private static bool KeepsRows(DefinitionStep step) => step.Request is AlterTable alter
+    private static bool KeepsRows(Subcommand subcommand) => subcommand.Request is AlterTable alter
         ? alter.Alteration is TableAlteration.Rename or TableAlteration.DropFormerName or TableAlteration.RenameColumn
             or TableAlteration.DropFormerColumnName or TableAlteration.RenameForeignKey or TableAlteration.RenameCheck
             or TableAlteration.RenameIndex or TableAlteration.NamePrimaryKey { Name.Length: > 0 } or TableAlteration.DropForeignKey
             or TableAlteration.RestartSequence
-        : step.Request is CommentChange or ForeignKeyChange.SetTriggers or SequenceChange or WorkOnIndex { Work: IndexWork.Drop }
+        : subcommand.Request is CommentChange or ForeignKeyChange.SetTriggers or SequenceChange or WorkOnIndex { Work: IndexWork.Drop }
             or DefinitionChange;
 
     // A table names its successor only once that is published.

@@ -15,7 +15,7 @@ namespace OrleansGeo.Sql.Running;
 /// <param name="origin">The catalog on which it was planned. Each attempt has the same, so all take the same way.</param>
 internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, DefinitionPlan plan, StatementOrigin origin)
 {
-    /// <summary>The words of an error after which earlier steps of the statement stay in effect.</summary>
+    /// <summary>The words of an error after which earlier subcommands of the statement stay in effect.</summary>
     public const string Partly = "the statement was executed in part";
 
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
@@ -24,9 +24,9 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private readonly RequestState _scope = request.Scope;
     private readonly StoreCalls _calls = new(sql.Core, request);
     private bool _hasChanged;
-    private bool _isInLastStep;
+    private bool _isInLast;
 
-    /// <summary>False for a statement about a database, whose steps are all calls of the store.</summary>
+    /// <summary>False for a statement about a database, whose subcommands are all calls of the store.</summary>
     public required bool MayDraft { get; init; }
 
     /// <summary>Returns the notices; null if nothing was done, and the statement must be planned again.</summary>
@@ -52,16 +52,16 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private async Task RunAsync()
     {
         // A draft would wait for the end of a build that the statement is to cancel.
-        DefinitionStep[] steps = [.. plan.Steps.OrderBy(step => !CancelsBuild(step))];
-        for (var first = 0; first < steps.Length;)
+        Subcommand[] subcommands = [.. plan.Subcommands.OrderBy(one => !CancelsBuild(one))];
+        for (var first = 0; first < subcommands.Length;)
         {
-            var drafted = MayDraft ? DraftedOf(steps[first..]) : [];
-            _isInLastStep = first == steps.Length - 1;
+            var drafted = MayDraft ? DraftedOf(subcommands[first..]) : [];
+            _isInLast = first == subcommands.Length - 1;
             try
             {
                 if (drafted.Length == 0)
                 {
-                    await RunAsync(steps[first], $"{first}");
+                    await RunAsync(subcommands[first], $"{first}");
                 }
                 else
                 {
@@ -75,7 +75,7 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
             catch (StoreFailedException failure) when (_hasChanged && failure.Error.Kind != GeoErrorKind.OutcomeUnknown)
             {
                 throw OperationWait.IsCancelled(_scope) ? new SqlException(SqlStates.QueryCanceled, $"{SessionErrors.Cancelled}; {Partly}")
-                    : DdlErrors.Unknown($"{Partly}, and then a step ended with this error: {failure.Error.Detail}");
+                    : DdlErrors.Unknown($"{Partly}, and then a subcommand ended with this error: {failure.Error.Detail}");
             }
 
             first += Math.Max(1, drafted.Length);
@@ -83,28 +83,28 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     }
 
     // The draft rewrites a table whose key was dropped.
-    private static bool NeedsDraft(DefinitionStep step) =>
-        step.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement or DefinitionChange
+    private static bool NeedsDraft(Subcommand subcommand) =>
+        subcommand.Request is SchemaChange or CommentChange or SequenceChange or ForeignKeyChange or TableReplacement or DefinitionChange
             or IndexChange
             or CreateTable { Spec: { Columns: [{ SequenceLimits: not null }] } or { Kind: not RecordKind.Table } }
             or AlterTable { Alteration: TableAlteration.NamePrimaryKey { Name: "" } }
-        || (step.Request is CreateTable create
+        || (subcommand.Request is CreateTable create
             && create.Spec.Columns.Any(static one => one is not { SequenceName: null, GeneratedAs: null, IdentityLimits: null }))
-        || step.Request is AddCheck { Check.Tree.NeedsSql: true }
-        || (step.Request is SetSqlType set && TypeDeclaration.NamedIn(set.SqlType) is not []);
+        || subcommand.Request is AddCheck { Check.Tree.NeedsSql: true }
+        || (subcommand.Request is SetSqlType set && TypeDeclaration.NamedIn(set.SqlType) is not []);
 
-    private bool CancelsBuild(DefinitionStep step) => step.Request is WorkOnIndex { Work: IndexWork.Drop } drop
-        && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == step.DroppedId && index.Phase != IndexPhase.Ready)
+    private bool CancelsBuild(Subcommand subcommand) => subcommand.Request is WorkOnIndex { Work: IndexWork.Drop } drop
+        && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == subcommand.DroppedId && index.Phase != IndexPhase.Ready)
             is true;
 
-    private DefinitionStep[] DraftedOf(DefinitionStep[] rest)
+    private Subcommand[] DraftedOf(Subcommand[] rest)
     {
-        DefinitionStep[] steps = [.. rest.TakeWhile(step => step.FitsDraft && !CancelsBuild(step))];
-        return steps is [var single] && !NeedsDraft(single) && !SparesTransactions(single) ? [] : steps;
+        Subcommand[] subcommands = [.. rest.TakeWhile(one => one.FitsDraft && !CancelsBuild(one))];
+        return subcommands is [var single] && !NeedsDraft(single) && !SparesTransactions(single) ? [] : subcommands;
     }
 
     // A draft waits for the open transactions that the call would abort. But it must not wait for a job, which may take hours.
-    private bool SparesTransactions(DefinitionStep step) => step.Request switch
+    private bool SparesTransactions(Subcommand subcommand) => subcommand.Request switch
     {
         ChangeTable add => IsSettled(add.Table.Table),
         CreateTable { Spec.ForeignKeys: { IsEmpty: false } keys } => keys.All(key => IsSettled(key.ReferencedTable)),
@@ -113,30 +113,30 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
 
     private bool IsSettled(string name) => origin.FindTable(name) is not { } table || DraftHolds.IsSettled(table, origin.Database!.Spec);
 
-    private async Task DraftAsync(DefinitionStep[] steps, string name)
+    private async Task DraftAsync(Subcommand[] subcommands, string name)
     {
-        plan.Notices.AddRange(await new StatementDraft(sql, request, steps, _calls.KeyOf(name)).RunAsync());
+        plan.Notices.AddRange(await new StatementDraft(sql, request, subcommands, _calls.KeyOf(name)).RunAsync());
         _hasChanged = true;
     }
 
-    private async Task RunAsync(DefinitionStep step, string name)
+    private async Task RunAsync(Subcommand subcommand, string name)
     {
-        if (step is not DefinitionStep.Operation operation)
+        if (subcommand is not Subcommand.Operation operation)
         {
-            await AwaitJobsAsync(step);
-            if (step is DefinitionStep.OnTable table)
+            await AwaitJobsAsync(subcommand);
+            if (subcommand is Subcommand.OnTable table)
             {
-                _hasChanged |= await CallAsync(table.Call, step, name) is not null;
+                _hasChanged |= await CallAsync(table.Call, subcommand, name) is not null;
             }
             else
             {
-                _hasChanged |= await CallAsync(((DefinitionStep.OnDatabase)step).Call, step, name) is not null;
+                _hasChanged |= await CallAsync(((Subcommand.OnDatabase)subcommand).Call, subcommand, name) is not null;
             }
         }
-        else if (await CallAsync(operation.Call, step, name) is { } begun)
+        else if (await CallAsync(operation.Call, subcommand, name) is { } begun)
         {
-            var failure = await new OperationWait(sql, request, operation, begun) { IsLastStep = _isInLastStep }.RunAsync();
-            if (failure is not null || _isInLastStep)
+            var failure = await new OperationWait(sql, request, operation, begun) { IsLast = _isInLast }.RunAsync();
+            if (failure is not null || _isInLast)
             {
                 await AnnounceAsync();
             }
@@ -151,28 +151,28 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     }
 
     // Returns null if IF [NOT] EXISTS excuses the error.
-    private async Task<T?> CallAsync<T>(StoreRequest<T> call, DefinitionStep step, string name)
+    private async Task<T?> CallAsync<T>(StoreRequest<T> call, Subcommand subcommand, string name)
         where T : class
     {
-        var result = await _calls.AskAsync(call, name, step);
+        var result = await _calls.AskAsync(call, name, subcommand);
         if (result.IsOk)
         {
             return result.Value;
         }
 
-        if (step.Excuse is { } excuse && excuse.Code == result.Error.Code)
+        if (subcommand.Excuse is { } excuse && excuse.Code == result.Error.Code)
         {
             plan.Notices.Add(excuse.Notice);
             return null;
         }
 
-        throw DdlErrors.IsRefusal(result.Error) ? DdlErrors.Of(result.Error, step.Offset) : new StoreFailedException(result.Error);
+        throw DdlErrors.IsRefusal(result.Error) ? DdlErrors.Of(result.Error, subcommand.Offset) : new StoreFailedException(result.Error);
     }
 
     // A new column is written at once, and then waits for the transactions that already hold up a job of its table.
-    private async Task AwaitJobsAsync(DefinitionStep step)
+    private async Task AwaitJobsAsync(Subcommand subcommand)
     {
-        if (request.LockTimeout is { } timeout && step.Request is ChangeTable add)
+        if (request.LockTimeout is { } timeout && subcommand.Request is ChangeTable add)
         {
             var jobs = new JobWaits(_core, waiter: null);
             var wait = new TableWait(_core, holder: null) { Timeout = timeout };

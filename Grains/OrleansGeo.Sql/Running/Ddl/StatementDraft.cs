@@ -5,14 +5,14 @@ using OrleansGeo.Sql.Definitions;
 namespace OrleansGeo.Sql.Running;
 
 /// <summary>
-/// Executes steps as a transaction of their own, and repeats it after a conflict. The work may take longer than a request of REST, so it
-/// continues after that has ended. A repetition with the same idempotency key waits for its tables, and then finds its publication.
+/// Executes subcommands as a transaction of their own, and repeats it after a conflict. The work may take longer than a request of REST,
+/// so it continues after that has ended. A repetition with the same idempotency key waits for its tables, and then finds its publication.
 /// </summary>
 /// <param name="sql">The parts of SQL.</param>
 /// <param name="request">The circumstances of the statement.</param>
-/// <param name="steps">The steps.</param>
+/// <param name="subcommands">The subcommands.</param>
 /// <param name="idempotencyKey">The key of the publication, or null.</param>
-internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request, DefinitionStep[] steps, string? idempotencyKey)
+internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request, Subcommand[] subcommands, string? idempotencyKey)
 {
     private static readonly TimeSpan s_commitTimeout = TimeSpan.FromMinutes(1);
 
@@ -21,7 +21,7 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
     private List<string> _notices = [];
 
     /// <summary>Returns the notices.</summary>
-    /// <exception cref="SqlException">A step is refused, or rows violate it.</exception>
+    /// <exception cref="SqlException">A subcommand is refused, or rows violate it.</exception>
     /// <exception cref="StoreFailedException">The store has failed, or the request has ended first.</exception>
     public async Task<List<string>> RunAsync()
     {
@@ -85,7 +85,7 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
     private Exception? Audited(Exception? failure)
     {
         var error = failure is null ? null : SqlErrors.OfFailure(failure, "");
-        sql.Audit([.. steps.Select(static step => step.Audited)], error, request.Scope);
+        sql.Audit([.. subcommands.Select(static one => one.Audited)], error, request.Scope);
         return failure;
     }
 
@@ -103,7 +103,8 @@ internal sealed class StatementDraft(SqlServices sql, DefinitionRequest request,
         {
             var run = new DraftRun(sql, draft) { IsLastStatement = true };
             var times = SessionTimes.Of(request.Connection);
-            _notices = await run.RunAsync(part, _ => new() { Steps = [.. steps], Times = times, Connection = request.Connection });
+            _notices = await run.RunAsync(
+                part, _ => new() { Subcommands = [.. subcommands], Times = times, Connection = request.Connection });
             _notices.AddRange(await run.RemoveDroppedKeysAsync(part));
             await run.MakeExclusiveAsync(part, draft.Result.Keys);
 

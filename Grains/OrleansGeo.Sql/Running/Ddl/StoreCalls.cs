@@ -24,7 +24,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         : null;
 
     /// <summary>Makes a call. Its idempotency key follows from its name, which no other call of the statement may have.</summary>
-    public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> call, string? name, DefinitionStep? step = null)
+    public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> call, string? name, Subcommand? subcommand = null)
         where T : class
     {
         var remaining = _scope.Remaining;
@@ -38,8 +38,8 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
             Timeout = remaining < _scope.Options.Timeout ? remaining : _scope.Options.Timeout,
             IdempotencyKey = name is null ? null : KeyOf(name),
             IsBoundBySql = true,
-            DroppedId = step?.DroppedId,
-            RemovedForeignKeys = step?.RemovedForeignKeys,
+            DroppedId = subcommand?.DroppedId,
+            RemovedForeignKeys = subcommand?.RemovedForeignKeys,
             LockTimeout = request.LockTimeout,
             WantsRoute = false,
             Origin = _scope.Whole.Origin,

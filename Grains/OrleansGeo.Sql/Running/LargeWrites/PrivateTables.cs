@@ -91,7 +91,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         var copied = Array.FindAll(named, table => !IsPrivate(_state, table) || mustStay.Contains(table.Id));
         foreach (var table in copied)
         {
-            await new DraftRun(sql, draft).RunAsync(scope, view => new() { Steps = [CopyOf(FindIn(view, table))] });
+            await new DraftRun(sql, draft).RunAsync(scope, view => new() { Subcommands = [CopyOf(FindIn(view, table))] });
         }
 
         var current = Array.ConvertAll(named, CurrentOf);
@@ -160,7 +160,7 @@ internal sealed class PrivateTables(SqlServices sql, OpenBlock block, CatalogDra
         return current;
     }
 
-    private static DefinitionStep.Replace CopyOf(TableDescriptor table)
+    private static Subcommand.Replace CopyOf(TableDescriptor table)
     {
         var origins = table.Spec.Columns.Select(static (column, i) => new ColumnOrigin(i) { KeepsCounter = column.Sequence is not null });
         return new(new TableReplacement.Rewrite(HeldTables.WithoutHold(table), table.Spec, [.. origins]));

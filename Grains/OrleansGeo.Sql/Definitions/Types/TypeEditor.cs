@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Definitions;
 
-/// <summary>The steps that create and change the record of an enum or domain. The catalog then updates the columns that have it.</summary>
-internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+/// <summary>Creates and changes the record of an enum or domain. The catalog then updates the columns that have it.</summary>
+internal sealed class TypeEditor(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
 {
     // The rest is for longer names of the type and of those that it is based on.
     private const int DefinitionCharsMax = GeoLimits.ExpressionBytesMax / 4 * 3;
@@ -56,13 +56,13 @@ internal sealed class TypeSteps(DefinitionCatalog catalog, EvaluationContext con
     {
         var name = StoredNameOf(QualifiedNames.Join(type.Identity.Schema, type.Identity.Name));
         var record = TemporarySpecs.NearConnection(TypeRecords.TableOf(name, AsStored(type)), catalog, context);
-        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, record)));
+        plan.Add(new Subcommand.OnTable(new CreateTable(catalog.Database.Name, record)));
     }
 
     public void Redefine(TableDescriptor record, DefinedType next) => Redefine(record, TypeRecords.With(record.Spec, AsStored(next)));
 
     public void Redefine(TableDescriptor record, TableSpec next, string action = "changeType") =>
-        plan.Add(new DefinitionStep.OnDefinition(new(record, next), action));
+        plan.Add(new Subcommand.OnDefinition(new(record, next), action));
 
     public void Rename(TableDescriptor record, string name) =>
         new AlterTablePlanner(new(new(catalog, record.Spec, context), plan)).Rename(StoredNameOf(name));

@@ -7,10 +7,10 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>
-/// The single changes of an existing table. Each adds a step to the plan, and changes the draft in the same way. A dropped column leaves
-/// the draft at once, but the table only in <see cref="Finish"/>: where the steps are made one by one, a later one may still fail.
+/// The single changes of an existing table. Each adds a subcommand to the plan, and changes the draft in the same way. A dropped column
+/// leaves the draft at once, but the table only in <see cref="Finish"/>: where they run one by one, a later subcommand may still fail.
 /// </summary>
-internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
+internal sealed class TableEditor(TableDraft table, DefinitionPlan plan)
 {
     // The draft has lost these, and the table still has them.
     private readonly List<(string Name, int Offset)> _droppedColumns = [];
@@ -50,11 +50,11 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         {
             Rewrite.Replace(plan, table.Spec);
 
-            // The rewrite has replaced the step that drops the key, and with it its comments.
+            // The rewrite has replaced the subcommand that drops the key, and with it its comments.
             var lost = TableComments.Of(Before.Spec).Except(TableComments.Of(table.Spec));
             foreach (var comment in lost.Where(static one => one.Target is CommentTarget.Key or CommentTarget.KeyIndex))
             {
-                plan.Add(new DefinitionStep.Comment(new(table.Name, comment with { Text = null })));
+                plan.Add(new Subcommand.Comment(new(table.Name, comment with { Text = null })));
             }
 
             _droppedColumns.Clear();
@@ -63,29 +63,29 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         }
     }
 
-    public DefinitionStep.OnTable StepOf(TableAlteration alteration) => new(new AlterTable(table.Name, alteration));
+    public Subcommand.OnTable SubcommandOf(TableAlteration alteration) => new(new AlterTable(table.Name, alteration));
 
-    /// <summary>Returns the step for a call, with a test of whether the table has its effect.</summary>
-    public DefinitionStep.Operation StepOf(StoreRequest<OperationInfo> call, Func<TableDescriptor, bool> isInEffect) =>
+    /// <summary>Returns the subcommand for a call, with a test of whether the table has its effect.</summary>
+    public Subcommand.Operation SubcommandOf(StoreRequest<OperationInfo> call, Func<TableDescriptor, bool> isInEffect) =>
         new(call, view => view.TableOf(Before.Id) is { } now && isInEffect(now.Info));
 
-    /// <summary>Adds only the step.</summary>
-    public void Alter(TableAlteration alteration) => plan.Add(StepOf(alteration));
+    /// <summary>Adds only the subcommand.</summary>
+    public void Alter(TableAlteration alteration) => plan.Add(SubcommandOf(alteration));
 
     public void AddColumn(ColumnSpec column, (string Code, string Notice)? excuse = null)
     {
         FreeColumnName(column.Name);
         table.AddColumn(column, plan.Offset);
         Rewrite.NoteAdded(column);
-        plan.Add(new DefinitionStep.OnTable(new ChangeTable(table.Name, new([column]))) { Excuse = excuse });
+        plan.Add(new Subcommand.OnTable(new ChangeTable(table.Name, new([column]))) { Excuse = excuse });
     }
 
     /// <summary>Drops a column with the constraints and indexes that use it.</summary>
     public void DropColumn(string name, bool cascades)
     {
         var indexes = table.Spec.Indexes.RemoveAll(index => !index.Uses(name));
-        ForeignKeySteps.Drop(this, key => key.Columns.Contains(name));
-        ForeignKeySteps.DropDependents(
+        ForeignKeyEditor.Drop(this, key => key.Columns.Contains(name));
+        ForeignKeyEditor.DropDependents(
             this, table.Spec with { Indexes = table.Spec.Indexes.RemoveRange(indexes) }, $"column {name}", cascades);
         var checks = table.Spec.Checks.RemoveAll(check => !ColumnsOf(check).Contains(name));
         if (Before.IndexOf(name) is >= 0 and var position)
@@ -105,7 +105,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         };
     }
 
-    /// <summary>Adds only the steps that rename a column. SQL keeps no former name.</summary>
+    /// <summary>Adds only the subcommands that rename a column. SQL keeps no former name.</summary>
     public void RenameColumn(string column, string name)
     {
         Alter(new TableAlteration.RenameColumn(column, name));
@@ -152,7 +152,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         }
     }
 
-    /// <summary>Adds the steps that drop the columns. No step that rows can fail may follow.</summary>
+    /// <summary>Adds the subcommands that drop the columns. No subcommand that rows can fail may follow.</summary>
     public void Finish()
     {
         _droppedIndexes.ForEach(index => plan.Add(DropOf(index)));
@@ -210,7 +210,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public void SetIdentity(ColumnSpec column, ColumnSpec next)
     {
-        plan.Add(new DefinitionStep.OnSequence(new SequenceChange.SetOptions(table.Name, column, next)));
+        plan.Add(new Subcommand.OnSequence(new SequenceChange.SetOptions(table.Name, column, next)));
         table.SetColumn(next);
     }
 
@@ -218,8 +218,9 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         if (table.FindColumn(name) is { Nullable: true } column)
         {
-            var step = StepOf(new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(one => one.Name == name && !one.Nullable));
-            plan.Add(step with { Violation = violation });
+            var subcommand = SubcommandOf(
+                new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(one => one.Name == name && !one.Nullable));
+            plan.Add(subcommand with { Violation = violation });
             table.SetColumn(column with { Nullable = false });
         }
     }
@@ -242,23 +243,23 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         FreeConstraintName(index.Name);
         table.AddIndex(index, plan.Offset);
         var call = new WorkOnIndex(table.Name, new IndexWork.Add(index));
-        plan.Add(StepOf(call, now => StateOf(now, index.Name)?.Phase == IndexPhase.Ready) with { Excuse = excuse });
+        plan.Add(SubcommandOf(call, now => StateOf(now, index.Name)?.Phase == IndexPhase.Ready) with { Excuse = excuse });
     }
 
     public void DropIndex(string name, bool cascades, (string Code, string Notice)? excuse = null)
     {
         var rest = table.Spec.Indexes.RemoveAll(index => index.Name == name);
-        ForeignKeySteps.DropDependents(this, table.Spec with { Indexes = rest }, $"index {name}", cascades);
+        ForeignKeyEditor.DropDependents(this, table.Spec with { Indexes = rest }, $"index {name}", cascades);
         plan.Losses.AddRange(LossesOf(name, cascades));
         plan.Add(DropOf(table.Spec.Indexes.First(index => index.Name == name)) with { Excuse = excuse });
         table.Spec = table.Spec with { Indexes = rest };
     }
 
-    /// <summary>Adds the step for a check that the draft has already.</summary>
+    /// <summary>Adds the subcommand for a check that the draft has already.</summary>
     public void AddCheck(CheckSpec check)
     {
         FreeConstraintName(check.Name);
-        plan.Add(StepOf(new AddCheck(table.Name, check), now => now.Spec.Checks.Any(one => one.Name == check.Name)));
+        plan.Add(SubcommandOf(new AddCheck(table.Name, check), now => now.Spec.Checks.Any(one => one.Name == check.Name)));
     }
 
     public void DropCheck(string name)
@@ -303,10 +304,11 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     private List<string> ColumnsOf(CheckSpec check) => [.. TableExpression.Of(check).InputsIn(table.Spec)];
 
-    private DefinitionStep.Operation DropOf(IndexSpec index)
+    private Subcommand.Operation DropOf(IndexSpec index)
     {
         var id = StateOf(Before, index.Name)!.Id;
-        var drop = StepOf(new WorkOnIndex(table.Name, new IndexWork.Drop(index.Name)), now => now.IndexStates.All(one => one.Id != id));
+        var drop = SubcommandOf(
+            new WorkOnIndex(table.Name, new IndexWork.Drop(index.Name)), now => now.IndexStates.All(one => one.Id != id));
         return drop with { DroppedId = id };
     }
 }

@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Definitions;
 
 /// <summary>Plans the definitions and changes of generated columns, and the changes of their inputs.</summary>
-internal static class GeneratedColumnSteps
+internal static class GeneratedColumnEditor
 {
     /// <summary>Gives a column its expression, if it has one. The draft must have the column and its inputs.</summary>
     public static void Define(TableDraft table, ColumnDefinition definition)
@@ -19,54 +19,54 @@ internal static class GeneratedColumnSteps
     }
 
     /// <summary>Adds a generated column. The rewrite computes it for the existing rows, as every write does.</summary>
-    public static void Add(TableSteps steps, ColumnSpec column, ColumnDefinition definition)
+    public static void Add(TableEditor editor, ColumnSpec column, ColumnDefinition definition)
     {
-        steps.AddColumn(column);
-        Define(steps.Table, definition);
-        steps.Rewrite.IsNeeded = true;
+        editor.AddColumn(column);
+        Define(editor.Table, definition);
+        editor.Rewrite.IsNeeded = true;
     }
 
     /// <summary>Makes a generated column an ordinary one, which keeps its values.</summary>
-    public static void DropExpression(TableSteps steps, TableAction.DropExpression drop)
+    public static void DropExpression(TableEditor editor, TableAction.DropExpression drop)
     {
-        var (column, offset) = (steps.Table.ColumnOf(drop.Column), drop.Column.Offset);
-        if (steps.Table.Spec.Locality is TableLocality.RegionalByRow { As: not null } byRow && byRow.Column == column.Name)
+        var (column, offset) = (editor.Table.ColumnOf(drop.Column), drop.Column.Offset);
+        if (editor.Table.Spec.Locality is TableLocality.RegionalByRow { As: not null } byRow && byRow.Column == column.Name)
         {
             throw SqlException.Unsupported("DROP EXPRESSION of the region column", offset);
         }
 
         if (column.GeneratedAs is null)
         {
-            steps.Plan.Skip(drop.IfExists, new(SqlStates.WrongObjectState, $"column \"{column.Name}\" is not a generated column", offset));
+            editor.Plan.Skip(drop.IfExists, new(SqlStates.WrongObjectState, $"column \"{column.Name}\" is not a generated column", offset));
             return;
         }
 
-        steps.Table.SetColumn(Ordinary(column));
+        editor.Table.SetColumn(Ordinary(column));
 
-        // Such a step replaces the definition from before the statement. So it comes first, and there is only one.
-        var (all, spec) = (steps.Plan.Steps, steps.Before.Spec);
-        if (all is [DefinitionStep.OnDefinition { Change: { Next: { } earlier } change }, ..] && change.Planned.Id == steps.Before.Id)
+        // Such a subcommand replaces the definition from before the statement. So it comes first, and there is only one.
+        var (all, spec) = (editor.Plan.Subcommands, editor.Before.Spec);
+        if (all is [Subcommand.OnDefinition { Change: { Next: { } earlier } change }, ..] && change.Planned.Id == editor.Before.Id)
         {
             spec = earlier;
             all.RemoveAt(0);
         }
 
         spec = spec with { Columns = [.. spec.Columns.Select(one => one.Name == column.Name ? Ordinary(one) : one)] };
-        all.Insert(0, new DefinitionStep.OnDefinition(new(steps.Before, spec), "dropExpression") { Offset = offset });
+        all.Insert(0, new Subcommand.OnDefinition(new(editor.Before, spec), "dropExpression") { Offset = offset });
     }
 
     /// <summary>Returns the columns that must be dropped before one of their inputs.</summary>
     /// <exception cref="SqlException">There is one, and the statement has no CASCADE.</exception>
-    public static List<ColumnSpec> DroppedWith(TableSteps steps, string input, bool cascades, int offset)
+    public static List<ColumnSpec> DroppedWith(TableEditor editor, string input, bool cascades, int offset)
     {
-        var dependents = GeneratedColumns.DependentsOf(steps.Table.Spec, input).ToList();
+        var dependents = GeneratedColumns.DependentsOf(editor.Table.Spec, input).ToList();
         if (!cascades && dependents is [var first, ..])
         {
             throw new SqlException(
                 SqlStates.DependentObjects, $"cannot drop column \"{input}\" because column \"{first.Name}\" is generated from it", offset);
         }
 
-        steps.Plan.Notices.AddRange(dependents.Select(one => $"drop cascades to column {one.Name} of table {steps.Table.LocalName}"));
+        editor.Plan.Notices.AddRange(dependents.Select(one => $"drop cascades to column {one.Name} of table {editor.Table.LocalName}"));
         return dependents;
     }
 

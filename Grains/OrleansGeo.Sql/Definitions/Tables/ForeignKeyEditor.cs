@@ -3,90 +3,90 @@ using OrleansGeo.Schema.Drafts;
 
 namespace OrleansGeo.Sql.Definitions;
 
-/// <summary>Plans the steps that add and drop foreign keys, also those that are in the way of other drops.</summary>
-internal static class ForeignKeySteps
+/// <summary>Plans the subcommands that add and drop foreign keys, also those that are in the way of other drops.</summary>
+internal static class ForeignKeyEditor
 {
-    /// <summary>Adds the step for a key that the draft has already.</summary>
-    public static void Add(TableSteps steps, ForeignKeySpec key) =>
-        steps.Plan.Add(steps.StepOf(
-            new AddForeignKey(steps.Table.Name, key),
+    /// <summary>Adds the subcommand for a key that the draft has already.</summary>
+    public static void Add(TableEditor editor, ForeignKeySpec key) =>
+        editor.Plan.Add(editor.SubcommandOf(
+            new AddForeignKey(editor.Table.Name, key),
             now => now.Spec.ForeignKeys.Any(one => one.Name == key.Name && one.Valid == key.Valid)));
 
-    public static void Validate(TableSteps steps, string name) => steps.Plan.Add(ValidationOf(steps.Before, name));
+    public static void Validate(TableEditor editor, string name) => editor.Plan.Add(ValidationOf(editor.Before, name));
 
-    /// <summary>Adds the step that changes when a key is checked.</summary>
-    public static void Change(TableSteps steps, ForeignKeyChange change) => steps.Plan.Add(new DefinitionStep.OnForeignKey(change));
+    /// <summary>Adds the subcommand that changes when a key is checked.</summary>
+    public static void Change(TableEditor editor, ForeignKeyChange change) => editor.Plan.Add(new Subcommand.OnForeignKey(change));
 
     /// <summary>Disables or enables the side that a table has in each key from or to it.</summary>
-    public static void SetTriggers(TableSteps steps, bool isDisabled)
+    public static void SetTriggers(TableEditor editor, bool isDisabled)
     {
-        foreach (var key in steps.Table.Spec.ForeignKeys)
+        foreach (var key in editor.Table.Spec.ForeignKeys)
         {
-            Change(steps, new ForeignKeyChange.SetTriggers(steps.Table.Name, key.Name, IsOfParent: false, isDisabled));
+            Change(editor, new ForeignKeyChange.SetTriggers(editor.Table.Name, key.Name, IsOfParent: false, isDisabled));
         }
 
-        foreach (var (child, key) in ReferrersOf(steps))
+        foreach (var (child, key) in ReferrersOf(editor))
         {
-            Change(steps, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, isDisabled));
+            Change(editor, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, isDisabled));
         }
     }
 
     /// <summary>PostgreSQL creates the keys from and to a column again when it sets its type. That enables both their sides.</summary>
-    public static void Recreate(TableSteps steps, string column)
+    public static void Recreate(TableEditor editor, string column)
     {
-        var own = steps.Table.Spec.ForeignKeys.Where(key => key.Columns.Contains(column)).Select(key => (Child: steps.Before, Key: key));
-        foreach (var (child, key) in own.Concat(ReferrersOf(steps).Where(one => one.Key.ReferencedColumns.Contains(column))))
+        var own = editor.Table.Spec.ForeignKeys.Where(key => key.Columns.Contains(column)).Select(key => (Child: editor.Before, Key: key));
+        foreach (var (child, key) in own.Concat(ReferrersOf(editor).Where(one => one.Key.ReferencedColumns.Contains(column))))
         {
-            steps.Plan.RecreatedKeys.Add(new(child.Identity, key.Name));
+            editor.Plan.RecreatedKeys.Add(new(child.Identity, key.Name));
             if (key.IsChildDisabled)
             {
-                Change(steps, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: false, IsDisabled: false));
+                Change(editor, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: false, IsDisabled: false));
             }
 
             if (key.IsParentDisabled)
             {
-                Change(steps, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, IsDisabled: false));
+                Change(editor, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, IsDisabled: false));
             }
         }
     }
 
     /// <summary>Tests the valid keys that refer to a column again, if its new type has taken their validity.</summary>
-    public static void ValidateReferrers(TableSteps steps, string column)
+    public static void ValidateReferrers(TableEditor editor, string column)
     {
-        foreach (var (child, key) in KeysTo(steps.Before, steps.Table.Catalog.Objects).Select(static one => (one.Record, one.Key)))
+        foreach (var (child, key) in KeysTo(editor.Before, editor.Table.Catalog.Objects).Select(static one => (one.Record, one.Key)))
         {
-            if (key.Valid && key.ReferencedColumns.Contains(column) && !steps.Plan.DroppedKeys.Contains((child.Id, key.Name)))
+            if (key.Valid && key.ReferencedColumns.Contains(column) && !editor.Plan.DroppedKeys.Contains((child.Id, key.Name)))
             {
-                steps.Plan.Add(ValidationOf(child, key.Name));
+                editor.Plan.Add(ValidationOf(child, key.Name));
             }
         }
     }
 
     /// <summary>Drops some keys of the draft.</summary>
-    public static void Drop(TableSteps steps, Predicate<ForeignKeySpec> isDropped)
+    public static void Drop(TableEditor editor, Predicate<ForeignKeySpec> isDropped)
     {
-        foreach (var key in steps.Table.Spec.ForeignKeys.Where(key => isDropped(key)))
+        foreach (var key in editor.Table.Spec.ForeignKeys.Where(key => isDropped(key)))
         {
-            Drop(steps.Plan, steps.Before, key);
+            Drop(editor.Plan, editor.Before, key);
         }
 
-        steps.Table.Spec = steps.Table.Spec with { ForeignKeys = steps.Table.Spec.ForeignKeys.RemoveAll(isDropped) };
+        editor.Table.Spec = editor.Table.Spec with { ForeignKeys = editor.Table.Spec.ForeignKeys.RemoveAll(isDropped) };
     }
 
     /// <summary>Drops the foreign keys that lose their referenced key when the draft changes; or fails, without CASCADE.</summary>
-    /// <param name="steps">The table.</param>
+    /// <param name="editor">The table.</param>
     /// <param name="after">The draft after the change.</param>
     /// <param name="what">The object that the change drops.</param>
     /// <param name="cascades">The statement has CASCADE.</param>
-    public static void DropDependents(TableSteps steps, TableSpec after, string what, bool cascades)
+    public static void DropDependents(TableEditor editor, TableSpec after, string what, bool cascades)
     {
-        var before = steps.Table.Spec;
-        foreach (var dependency in KeysTo(steps.Before, steps.Table.Catalog.Objects).Where(one => IsLost(one.Key)))
+        var before = editor.Table.Spec;
+        foreach (var dependency in KeysTo(editor.Before, editor.Table.Catalog.Objects).Where(one => IsLost(one.Key)))
         {
-            DropDependent(steps.Plan, dependency, what, cascades);
+            DropDependent(editor.Plan, dependency, what, cascades);
         }
 
-        steps.Table.Spec = before with { ForeignKeys = before.ForeignKeys.RemoveAll(IsLost) };
+        editor.Table.Spec = before with { ForeignKeys = before.ForeignKeys.RemoveAll(IsLost) };
 
         bool IsLost(ForeignKeySpec key) => key.ReferencedTable == before.Name
             && ForeignKeySpecs.HasKey(before, key.ReferencedColumns) && !ForeignKeySpecs.HasKey(after, key.ReferencedColumns);
@@ -137,13 +137,13 @@ internal static class ForeignKeySteps
     private static IEnumerable<Dependency> KeysTo(TableDescriptor parent, ObjectGraph objects) =>
         objects.DependentsOf(ObjectId.Of(parent)).Where(static one => one.Dependent.Kind == ObjectKind.ForeignKey);
 
-    // The keys to a table after the steps so far.
-    private static IEnumerable<(TableDescriptor Child, ForeignKeySpec Key)> ReferrersOf(TableSteps steps) =>
-        KeysTo(steps.Before, steps.Table.Catalog.Objects)
-            .Where(one => one.Record.Id != steps.Before.Id && !steps.Plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)))
+    // The keys to a table after the subcommands so far.
+    private static IEnumerable<(TableDescriptor Child, ForeignKeySpec Key)> ReferrersOf(TableEditor editor) =>
+        KeysTo(editor.Before, editor.Table.Catalog.Objects)
+            .Where(one => one.Record.Id != editor.Before.Id && !editor.Plan.DroppedKeys.Contains((one.Record.Id, one.Key.Name)))
             .Select(static one => (one.Record, one.Key))
-            .Concat(steps.Table.Spec.ForeignKeys.Where(key => key.ReferencedTable == steps.Table.Name.Table)
-                .Select(key => (steps.Before, key)));
+            .Concat(editor.Table.Spec.ForeignKeys.Where(key => key.ReferencedTable == editor.Table.Name.Table)
+                .Select(key => (editor.Before, key)));
 
     private static TableRef NameOf(TableDescriptor table) => new(table.Database, table.Spec.Name);
 
@@ -161,11 +161,11 @@ internal static class ForeignKeySteps
         if (plan.DroppedKeys.Add((child.Id, key.Name)))
         {
             var call = new AlterTable(NameOf(child), new TableAlteration.DropForeignKey(key.Name));
-            plan.Add(new DefinitionStep.OnTable(call));
+            plan.Add(new Subcommand.OnTable(call));
         }
     }
 
-    private static DefinitionStep.Operation ValidationOf(TableDescriptor child, string name) => new(
+    private static Subcommand.Operation ValidationOf(TableDescriptor child, string name) => new(
         new ValidateForeignKey(NameOf(child), name),
         view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid) is true);
 }
