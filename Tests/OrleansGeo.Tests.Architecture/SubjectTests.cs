@@ -81,6 +81,7 @@ public sealed partial class SubjectTests
     [GeneratedRegex(@"(?m)^(?:public|internal) [a-z ]+ ([A-Z]\w+)")]
     private static partial Regex TypeName();
 
+    /// <summary>The subjects of a project.</summary>
     /// <param name="Name">The project.</param>
     /// <param name="Shared">The subjects that have the namespace of the project, so that all others can use them.</param>
     /// <param name="Allowed">The other subjects, each with those that it may use too.</param>

@@ -19,6 +19,7 @@ internal static class DefinedTypeCodec
         return writer.ToArray();
     }
 
+    /// <summary>Reads a type.</summary>
     /// <exception cref="CodecException">The bytes are malformed.</exception>
     public static SqlType Decode(ReadOnlySpan<byte> bytes)
     {

@@ -116,6 +116,7 @@ internal static partial class SchemaDump
     {
         var start = new ProcessStartInfo(move.PgDump, s_arguments)
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardOutputEncoding = CopyLine.Encoding,

@@ -11,6 +11,7 @@ internal readonly struct TemporaryRange(IGatewayHost host, TemporaryPages pages,
 
     private static readonly RangeOutcome.ConditionChecked s_holds = new(Holds: true);
 
+    /// <summary>Executes an operation.</summary>
     /// <exception cref="SqlException">The disk is full, or has failed.</exception>
     /// <exception cref="StoreFailedException">The table was dropped meanwhile.</exception>
     public async Task<RangeOutcome> AnswerAsync(RangeOperation operation)
