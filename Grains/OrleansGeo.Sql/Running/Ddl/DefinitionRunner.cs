@@ -14,12 +14,18 @@ internal sealed record DefinitionRequest(IGeoStore Store, RequestState Scope, st
     /// <summary>The connection that has sent the statement; null for a request of REST.</summary>
     public SqlConnection? Connection { get; init; }
 
+    /// <summary>How often the statement was planned again because its objects had changed.</summary>
+    public int Conflicts { get; init; }
+
     public TimeSpan? LockTimeout => SessionSettings.DurationOf(Connection?.Settings ?? SqlSession.NoSettings, SessionSettings.LockTimeout);
 }
 
 /// <summary>Executes SHOW, and DDL that is not part of a longer transaction. A change is first checked and planned as a whole.</summary>
 internal sealed class DefinitionRunner(SqlServices sql)
 {
+    private const int ConflictsWithoutPause = 4;
+    private const int ConflictsMax = 200;
+
     /// <summary>The longest time of one statement, which may build a large index.</summary>
     public static TimeSpan TimeMax { get; } = TimeSpan.FromHours(12);
 
@@ -97,10 +103,23 @@ internal sealed class DefinitionRunner(SqlServices sql)
             return new([], []) { Command = statement.Command, Notices = [.. notices] };
         }
 
+        if (notices is null)
+        {
+            await PauseAsync(request);
+            return await RunAsync(request with { Conflicts = request.Conflicts + 1 }, statement);
+        }
+
         // An idempotency key always gets the same plan, so the work after a preparation needs another key.
-        var key = notices is null || request.IdempotencyKey is null ? request.IdempotencyKey : $"{request.IdempotencyKey}/prepared";
-        return await RunAsync(request with { IdempotencyKey = key }, statement);
+        return await RunAsync(request with { IdempotencyKey = request.IdempotencyKey is { } key ? $"{key}/prepared" : null }, statement);
     }
+
+    // A statement may take hours, and must not spend them on a conflict that no new plan avoids.
+    private Task PauseAsync(DefinitionRequest request) => request.Conflicts switch
+    {
+        < ConflictsWithoutPause => Task.CompletedTask,
+        < ConflictsMax => sql.Core.BackOffAsync(request.Scope, request.Conflicts - ConflictsWithoutPause),
+        _ => throw new SqlException(SqlStates.SerializationFailure, "the objects of the statement kept changing; nothing was changed"),
+    };
 
     private TableDescriptor? HeldTableOf(DefinitionPlan plan) => plan.Subcommands
         .Select(one => one.Table is { } table ? sql.Core.View.FindTable(table)?.Info : null)
