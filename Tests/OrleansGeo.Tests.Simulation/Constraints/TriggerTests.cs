@@ -3,6 +3,7 @@ using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Sql.Running;
 using OrleansGeo.Tests.Simulation.Backups;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;

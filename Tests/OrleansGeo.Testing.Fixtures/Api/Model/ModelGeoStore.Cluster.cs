@@ -1,4 +1,5 @@
 using OrleansGeo.Descriptions;
+using OrleansGeo.Protocol;
 
 namespace OrleansGeo.Tests.Api.Model;
 
@@ -94,7 +95,7 @@ public sealed partial class ModelGeoStore
             : isWanted && found.Live ? Refused<NodeInfo>(new(GeoErrorKind.Conflict, "restart-not-safe", "n3 does not answer.", "node"))
             : Given(found));
 
-    private void AddFirstRange(TableInfo table)
+    private void AddFirstRange(TableDescriptor table)
     {
         var replicas = s_nodes.Select(node => new ReplicaInfo(node.Name, node.Region, node.Zone, "voter", node.Live)).ToImmutableArray();
         var id = ++_lastId;
@@ -105,7 +106,7 @@ public sealed partial class ModelGeoStore
         };
     }
 
-    private void RemoveRanges(TableInfo table)
+    private void RemoveRanges(TableDescriptor table)
     {
         foreach (var id in _ranges.Where(pair => pair.Value.Table == NameOf(table)).Select(pair => pair.Key).ToArray())
         {
@@ -113,7 +114,7 @@ public sealed partial class ModelGeoStore
         }
     }
 
-    private static string NameOf(TableInfo table) => $"{table.Database}.{table.Spec.Name}";
+    private static string NameOf(TableDescriptor table) => $"{table.Database}.{table.Spec.Name}";
 
     private static GeoError NoRange(long id) => new(GeoErrorKind.NotFound, "unknown-range", $"There is no range {id}.", "id");
 }

@@ -1,3 +1,5 @@
+using OrleansGeo.Protocol;
+
 namespace OrleansGeo.Tests.Api.Model;
 
 // The model has all data on one node, so requests cost no round trips.
@@ -23,7 +25,7 @@ public sealed partial class ModelGeoStore
             var ranges = new List<ExplainedRange>();
             foreach (var table in tables)
             {
-                if (WithTable(table, found => Given(found.Info)) is { IsOk: false } refused)
+                if (WithTable(table, found => Given(found.Info.ToInfo())) is { IsOk: false } refused)
                 {
                     return Refused<Explanation>(refused.Error!);
                 }

@@ -7,10 +7,10 @@ namespace OrleansGeo.Tests.Api.Model;
 // The model has no indexes. It sorts the rows instead.
 public sealed partial class ModelGeoStore
 {
-    private static IndexSpec? IndexOf(TableInfo table, ScanRequest scan) =>
+    private static IndexSpec? IndexOf(TableDescriptor table, ScanRequest scan) =>
         table.Spec.Indexes.FirstOrDefault(index => index.Name == scan.Index);
 
-    private static GeoError? CheckIndex(TableInfo table, ScanRequest scan) =>
+    private static GeoError? CheckIndex(TableDescriptor table, ScanRequest scan) =>
         scan.Columns.FirstOrDefault(column => table.IndexOf(column) < 0) is { } unknown
             ? SchemaRules.Wrong("columns", "unknown-column", $"There is no column {unknown}.")
         : scan.Index is not null && IndexOf(table, scan) is null
@@ -18,7 +18,7 @@ public sealed partial class ModelGeoStore
         : null;
 
     // Returns an error if a row has the same unique values as another row.
-    private static GeoError? CheckUnique(TableInfo table, IEnumerable<VersionedRow> others, ImmutableArray<Datum> key, Row? row)
+    private static GeoError? CheckUnique(TableDescriptor table, IEnumerable<VersionedRow> others, ImmutableArray<Datum> key, Row? row)
     {
         foreach (var (index, state) in table.Spec.Indexes.Zip(table.IndexStates))
         {
@@ -44,7 +44,7 @@ public sealed partial class ModelGeoStore
     }
 
     // A row that is read from the index alone has no version.
-    private static VersionedRow Told(TableInfo table, ScanRequest scan, VersionedRow row)
+    private static VersionedRow Told(TableDescriptor table, ScanRequest scan, VersionedRow row)
     {
         if (scan.Columns.IsEmpty)
         {

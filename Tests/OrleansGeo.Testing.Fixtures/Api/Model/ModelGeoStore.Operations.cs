@@ -1,4 +1,5 @@
 using OrleansGeo.Descriptions;
+using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 
 namespace OrleansGeo.Tests.Api.Model;
@@ -27,7 +28,7 @@ public sealed partial class ModelGeoStore
             var tables = _tables.Where(pair => pair.Key.Database == database).Select(pair => pair.Value).ToArray();
             return Begin(options, database, () =>
             {
-                ImmutableArray<TableInfo> former = [.. tables.Select(table => table.Info)];
+                ImmutableArray<TableDescriptor> former = [.. tables.Select(table => table.Info)];
                 if (DatabaseChangeRules.Check(known.Spec, former, change, Regions) is { } error)
                 {
                     return Refused<OperationInfo>(error);
@@ -38,7 +39,7 @@ public sealed partial class ModelGeoStore
                 return Given(Note(options, database, kind, what, null, () => Set(known.Spec, former)));
             });
 
-            void Set(DatabaseSpec spec, ImmutableArray<TableInfo> infos)
+            void Set(DatabaseSpec spec, ImmutableArray<TableDescriptor> infos)
             {
                 _databases[database] = (known.Id, spec);
                 for (var i = 0; i < infos.Length; i++)

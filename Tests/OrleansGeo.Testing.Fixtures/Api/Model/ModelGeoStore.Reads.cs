@@ -54,7 +54,7 @@ public sealed partial class ModelGeoStore
                 : Refused<ScanPage>(new(GeoErrorKind.Invalid, "bad-page", "The page token is of another query, or was changed.", "page"));
         }));
 
-    private static GeoError? PartitionsOf(TableInfo table, string? region) => region is null ? null
+    private static GeoError? PartitionsOf(TableDescriptor table, string? region) => region is null ? null
         : RowLayout.Of(table).Regions is not { } regions ? SchemaRules.Wrong("region", "not-by-row", "The table is not regional by row.")
         : regions.PartitionIn(region).Error is { } unknown ? unknown with { Field = "region" } : null;
 

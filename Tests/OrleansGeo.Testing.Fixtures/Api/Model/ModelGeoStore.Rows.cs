@@ -66,7 +66,7 @@ public sealed partial class ModelGeoStore
             ?? (write.Kind == WriteKind.Delete ? null : Compose(table.Info, key, write, before?.Row, out row));
     }
 
-    private GeoError? CheckKey(TableInfo table, ref ImmutableArray<Datum> key, WriteKind kind)
+    private GeoError? CheckKey(TableDescriptor table, ref ImmutableArray<Datum> key, WriteKind kind)
     {
         if (key.Length != table.Spec.PrimaryKey.Length)
         {
@@ -96,7 +96,7 @@ public sealed partial class ModelGeoStore
     }
 
     // A row without a region belongs to the region of the model's only node or to the primary region.
-    private Datum DefaultOf(TableInfo table, ColumnSpec column) =>
+    private Datum DefaultOf(TableDescriptor table, ColumnSpec column) =>
         column.Default is null && table.Spec.Locality is TableLocality.RegionalByRow byRow && byRow.Column == column.Name
             ? Datum.FromString(table.PartitionIn("us-east1")?.Region ?? table.HomeRegion)
         : column.DefaultFunction is not null
@@ -121,7 +121,7 @@ public sealed partial class ModelGeoStore
 
     private static GeoError NoRow() => new(GeoErrorKind.NotFound, "unknown-row", "There is no such row.", "key");
 
-    private GeoError? Compose(TableInfo table, ImmutableArray<Datum> key, RowWrite write, Row? before, out Row? row)
+    private GeoError? Compose(TableDescriptor table, ImmutableArray<Datum> key, RowWrite write, Row? before, out Row? row)
     {
         var given = new Dictionary<string, Datum>(StringComparer.Ordinal);
         row = null;
@@ -193,10 +193,10 @@ public sealed partial class ModelGeoStore
             : null;
     }
 
-    private static bool IsRegion(TableInfo table, ColumnSpec column) => RowLayout.Of(table).Regions?.Name == column.Name;
+    private static bool IsRegion(TableDescriptor table, ColumnSpec column) => RowLayout.Of(table).Regions?.Name == column.Name;
 
     // Checks that the region belongs to the table and matches the computed one.
-    private static GeoError? PlaceRow(TableInfo table, ref Row row, Dictionary<string, Datum> given)
+    private static GeoError? PlaceRow(TableDescriptor table, ref Row row, Dictionary<string, Datum> given)
     {
         if (RowLayout.Of(table).Regions is not { } regions)
         {

@@ -1,3 +1,4 @@
+using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 
 namespace OrleansGeo.Tests.Api.Model;
@@ -106,7 +107,7 @@ public sealed partial class ModelGeoStore : IGeoStore
     {
         var home = _databases[database].Spec;
         var region = (spec.Locality as TableLocality.Regional)?.Region ?? home.PrimaryRegion;
-        var info = new TableInfo(
+        var info = new TableDescriptor(
             ++_lastId, database, spec, [.. Enumerable.Range(1, spec.Columns.Length)], 1, region, spec.Survive ?? home.Survive);
         if (spec.Locality is TableLocality.RegionalByRow)
         {
@@ -116,16 +117,16 @@ public sealed partial class ModelGeoStore : IGeoStore
         info = info with { IndexStates = [.. spec.Indexes.Select(_ => new IndexState(++_lastId, IndexPhase.Ready))] };
         _tables[(database, spec.Name)] = new(info, Tick());
         AddFirstRange(info);
-        return info;
+        return info.ToInfo();
     }
 
     public Task<GeoResult<TableInfo>> GetTableAsync(
         TableRef table, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
-        Do(options, () => WithTable(table, found => Given(found.Info)));
+        Do(options, () => WithTable(table, found => Given(found.Info.ToInfo())));
 
     public Task<GeoResult<Listing<TableInfo>>> ListTablesAsync(string database, RequestOptions options, CancellationToken cancellation) =>
         Do(options, () => _databases.ContainsKey(database)
-            ? Given(new Listing<TableInfo>([.. _tables.Where(pair => pair.Key.Database == database).Select(pair => pair.Value.Info)]))
+            ? Given(new Listing<TableInfo>([.. _tables.Where(one => one.Key.Database == database).Select(one => one.Value.Info.ToInfo())]))
             : Refused<Listing<TableInfo>>(NoDatabase(database)));
 
     public Task<GeoResult<TableInfo>> ChangeTableAsync(
@@ -154,7 +155,7 @@ public sealed partial class ModelGeoStore : IGeoStore
                 SchemaVersion = found.Info.SchemaVersion + 1,
             };
             found.Fill(change.AddColumns);
-            return Given(found.Info);
+            return Given(found.Info.ToInfo());
         }));
 
     public Task<GeoResult<TableInfo>> DropTableAsync(TableRef table, RequestOptions options, CancellationToken cancellation) =>
@@ -162,7 +163,7 @@ public sealed partial class ModelGeoStore : IGeoStore
         {
             _tables.Remove((table.Database, table.Table));
             RemoveRanges(found.Info);
-            return Given(found.Info);
+            return Given(found.Info.ToInfo());
         }));
 
     private DatabaseInfo InfoOf(string name) => new(

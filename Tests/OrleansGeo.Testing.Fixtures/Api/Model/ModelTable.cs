@@ -1,9 +1,11 @@
+using OrleansGeo.Protocol;
+
 namespace OrleansGeo.Tests.Api.Model;
 
 /// <summary>A table of the model with every version of every row.</summary>
-public sealed class ModelTable(TableInfo info, HlcTimestamp created)
+internal sealed class ModelTable(TableDescriptor info, HlcTimestamp created)
 {
-    public TableInfo Info { get; set; } = info;
+    public TableDescriptor Info { get; set; } = info;
 
     public HlcTimestamp Created { get; } = created;
 
