@@ -15,7 +15,7 @@ public sealed record DroppedDatabase(string Name, DatabaseInfo Database, HlcTime
 public sealed record UndroppedTable([EncodedAs("TableWithHistory")] TableInfo Table, ImmutableArray<UndroppedForeignKey> ForeignKeys)
 {
     /// <summary>
-    /// The triggers and defaults that it has lost because it has another name, such as "trigger audit". Also "survival goal region", if its
+    /// The triggers, checks and defaults that could not come back with it, such as "trigger audit". Also "survival goal region", if its
     /// database no longer has the regions for that.
     /// </summary>
     [Since(4)]

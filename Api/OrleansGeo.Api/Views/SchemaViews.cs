@@ -197,7 +197,7 @@ internal sealed record TableView(
     /// <summary>Only in the answer to an undo: the foreign keys from and to the table that could not be restored.</summary>
     public ImmutableArray<UndroppedKeyView>? LostForeignKeys { get; init; }
 
-    /// <summary>Only in the answer to an undo: the triggers and defaults that the table has lost under another name.</summary>
+    /// <summary>Only in the answer to an undo: the triggers, checks and defaults that the table has lost.</summary>
     public ImmutableArray<string>? LeftOut { get; init; }
 
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>

@@ -34,6 +34,13 @@ public sealed class RecoveredTableTests
         CREATE TRIGGER unbook AFTER DELETE ON t FOR EACH ROW EXECUTE FUNCTION unbook()
         """;
 
+    private const string Checked = """
+        CREATE TABLE t (id int, a int, CONSTRAINT whole CHECK (t IS NOT NULL)); INSERT INTO t VALUES (1, 1);
+        CREATE FUNCTION ok(r t) RETURNS bool LANGUAGE sql AS 'SELECT r.a > 0'; ALTER TABLE t ADD CONSTRAINT fits CHECK (ok(t));
+        CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+        CREATE TRIGGER fitting AFTER INSERT ON t FOR EACH ROW WHEN (ok(NEW)) EXECUTE FUNCTION pass()
+        """;
+
     private static readonly TableRef s_table = new(Database, "t");
 
     private readonly BackupStory _story = new(880_101);
@@ -76,6 +83,32 @@ public sealed class RecoveredTableTests
         AssertDetached();
         Assert.Equal(["trigger unbook", "default of column n"], back.LeftOut);
         Assert.Equal([ForeignKeyOutcome.OtherName, ForeignKeyOutcome.OtherName], back.ForeignKeys.Select(static key => key.Outcome));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_rows_of_a_copy_are_not_given_to_a_function_for_the_rows_of_its_original(bool isRestored)
+    {
+        Ok(Host.Define(Checked));
+        _story.BackUp(Spec("b"));
+
+        var copy = _story.End(Ok(isRestored ? Restore("old") : Copy(s_table, at: null)));
+
+        Host.Expect("ok ALTER TABLE t DROP id\nok INSERT INTO old VALUES (0, 1)\n23514 INSERT INTO old VALUES (1, NULL)", Database);
+        Assert.EndsWith("without trigger fitting, check fits", copy.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_table_comes_back_before_the_functions_for_its_rows()
+    {
+        Ok(Host.Define(Checked));
+        Ok(Host.Define("DROP TABLE t CASCADE"));
+
+        Assert.Equal(["trigger fitting", "check fits"], Ok(Undrop(name: null)).LeftOut);
+
+        Ok(_story.Try(static (store, options) => store.UndropTableWithReportAsync(new(Database, "ok()"), null, options, default)));
+        Assert.Equal("1", Host.Define("SELECT count(*) FROM t WHERE ok(t)").Text());
     }
 
     [Fact]

@@ -7,10 +7,11 @@ internal sealed class LeftOutParts
 
     private readonly List<string> _names = [];
 
-    /// <inheritdoc cref="DetachedTables.Detach"/>
-    public TableDescriptor Detach(TableDescriptor table, IReadOnlyCollection<long> along, bool showsCopies = false)
+    /// <summary>Applies <see cref="DetachedTables.WithoutRowFunctions"/> and <see cref="DetachedTables.Detach"/>.</summary>
+    public TableDescriptor Detach(
+        TableDescriptor table, IReadOnlyCollection<long> along, Func<long, TableDescriptor?> find, bool showsCopies = false)
     {
-        var detached = DetachedTables.Detach(table, along, showsCopies);
+        var detached = DetachedTables.Detach(DetachedTables.WithoutRowFunctions(table, find), along, showsCopies);
         _names.AddRange(DetachedTables.LeftOut(table.Spec, detached.Spec));
         return detached;
     }

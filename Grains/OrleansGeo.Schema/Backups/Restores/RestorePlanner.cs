@@ -112,7 +112,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             IsSameDatabase = true,
         };
         var outdated = IndexedFunctions.FindOutdated(original.Spec, findFormer, ObjectGraph.Of(core.View, name.Database).FindRecord);
-        original = uses.Complete([plan.LeftOut.RemoveIndexes(plan.LeftOut.Detach(original, along: []), outdated)], plan.LeftOut)[0];
+        var detached = plan.LeftOut.Detach(original, along: [], findFormer);
+        original = uses.Complete([plan.LeftOut.RemoveIndexes(detached, outdated)], plan.LeftOut)[0];
         error ??= RowlessObjects.CheckIsTable(original.Spec) ?? await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
         error ??= uses.Check(plan.Records);
@@ -131,8 +132,9 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
     {
         var along = chosen.Select(static one => one.Identity).ToHashSet();
         var copies = chosen.Where(isCopy).Select(static one => one.Identity).ToHashSet();
-        var records = plan.Uses.Complete(
-            chosen.ConvertAll(one => isCopy(one) ? plan.LeftOut.Detach(one, along, plan.Uses.ShowsOnly(one, copies)) : one), plan.LeftOut);
+        var detached = chosen.ConvertAll(one =>
+            isCopy(one) ? plan.LeftOut.Detach(one, along, plan.Uses.FindSaved, plan.Uses.ShowsOnly(one, copies)) : one);
+        var records = plan.Uses.Complete(detached, plan.LeftOut);
         error = records.Where(one => !isCopy(one))
             .SelectMany(plan.Uses.FindOutdatedIndexes, static (one, index) => IndexedFunctions.Refusal(one.Spec, index)).FirstOrDefault();
         return records.ConvertAll(one => plan.LeftOut.RemoveIndexes(one, plan.Uses.FindOutdatedIndexes(one)));

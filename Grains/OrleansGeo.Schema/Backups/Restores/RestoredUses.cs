@@ -80,6 +80,9 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
         return tables.ConvertAll(one => one with { Table = ObjectLinks.Map(one.Table, identities) });
     }
 
+    /// <summary>Returns the record of the backup with an identity, or null.</summary>
+    public TableDescriptor? FindSaved(long identity) => _saved[identity].FirstOrDefault();
+
     // A use names a routine by its id. All functions of triggers have the same signature.
     private static bool CanReplace(TableSpec present, TableSpec original) => present.Kind == original.Kind && present.Kind switch
     {
@@ -102,8 +105,6 @@ internal sealed class RestoredUses(SystemView view, DatabaseSpec database, IEnum
         ObjectLink? Find(ObjectLink link) =>
             restored.Contains(link.Record) ? link : isSameDatabase ? SerialLinks.Find(link, _objects) : null;
     }
-
-    private TableDescriptor? FindSaved(long identity) => _saved[identity].FirstOrDefault();
 
     private TableDescriptor? FindOriginal(long identity) =>
         isSameDatabase && _present.GetValueOrDefault(identity) is { } present && present.Identity == identity ? present : null;

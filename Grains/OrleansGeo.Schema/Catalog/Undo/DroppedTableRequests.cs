@@ -127,7 +127,8 @@ internal sealed class DroppedTableRequests(
 
         // A serial that it shares may have been detached since the drop.
         var objects = ObjectGraph.Of(core.View, target.Database);
-        kept = kept with { Info = TableExpressions.Relink(kept.Info, link => SerialLinks.Find(link, objects) ?? link) };
+        var rest = DetachedTables.WithoutRowFunctions(kept.Info, former);
+        kept = kept with { Info = TableExpressions.Relink(rest, link => SerialLinks.Find(link, objects) ?? link) };
         var (plan, refusal) = await PlanReturnAsync(scope, kept, target, enforced, (database, counter));
 
         // This comes after all waits, because the write requires the needed objects only to be as the view has them then.

@@ -35,6 +35,8 @@ internal sealed class LikeClause(TableDraft table, LikeSyntax like)
     {
         foreach (var check in Has(LikeParts.Constraints) ? Spec.Checks : [])
         {
+            var readsRow = check.Tree is not null && TableExpression.Of(check).Bind(Spec).Contains(RecordForms.IsWholeRow);
+            SqlException.UnsupportedIf(readsRow, "LIKE with a check that reads the whole row", Offset);
             table.AddCheck(check with { Comment = null }, Offset);
             SetComment(new(CommentTarget.Constraint, check.Name, check.Comment));
         }

@@ -179,3 +179,11 @@ DROP SEQUENCE runs CASCADE; DROP TABLE heads CASCADE; INSERT INTO lines (n, last
 > n: integer | batch: integer | last: text | head: integer | later: integer
 > 999 | NULL | '' | NULL | NULL
 > INSERT 0 1
+
+-- A whole row has the type of its own table, so LIKE cannot copy its check.
+CREATE TABLE full_rows (a int, CHECK (full_rows IS NOT NULL));
+> CREATE TABLE
+CREATE TABLE like_full_rows (LIKE full_rows INCLUDING CONSTRAINTS);
+> ERROR 0A000
+CREATE TABLE like_full_rows (LIKE full_rows);
+> CREATE TABLE
