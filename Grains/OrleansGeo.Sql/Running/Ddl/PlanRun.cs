@@ -93,6 +93,12 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         || subcommand.Request is AddCheck { Check.Tree.NeedsSql: true }
         || (subcommand.Request is SetSqlType set && TypeDeclaration.NamedIn(set.SqlType) is not []);
 
+    // Only a draft updates the views that name an index.
+    private bool RenamesUsedIndex(Subcommand subcommand) =>
+        subcommand.Request is AlterTable { Alteration: TableAlteration.RenameIndex(var index, _) } alter
+        && origin.FindTable(alter.Table.Table) is { } table
+        && ObjectGraph.Of(origin.View, table.Database).UsesOf(table.Identity).Any(one => one.Use.Index == index);
+
     private bool CancelsBuild(Subcommand subcommand) => subcommand.Request is WorkOnIndex { Work: IndexWork.Drop } drop
         && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == subcommand.DroppedId && index.Phase != IndexPhase.Ready)
             is true;
@@ -100,7 +106,9 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private Subcommand[] DraftedOf(Subcommand[] rest)
     {
         Subcommand[] subcommands = [.. rest.TakeWhile(one => one.FitsDraft && !CancelsBuild(one))];
-        return subcommands is [var single] && !NeedsDraft(single) && !SparesTransactions(single) ? [] : subcommands;
+        return subcommands is [var single] && !NeedsDraft(single) && !RenamesUsedIndex(single) && !SparesTransactions(single)
+            ? []
+            : subcommands;
     }
 
     // A draft waits for the open transactions that the call would abort. But it must not wait for a job, which may take hours.

@@ -268,3 +268,17 @@ ALTER TABLE other.items RENAME TO labels; SELECT * FROM joined; SELECT * FROM un
 > 3 | two
 > id: integer | amount: integer
 > 2 | 3
+
+-- A view follows an index that a statement renames by itself.
+CREATE TABLE shelves (id int, code int CONSTRAINT one_code UNIQUE); CREATE INDEX by_id ON shelves (id);
+> CREATE TABLE
+> CREATE INDEX
+CREATE VIEW shelf_indexes AS SELECT 'by_id'::regclass::text AS a, 'one_code'::regclass::text AS b;
+> CREATE VIEW
+ALTER INDEX by_id RENAME TO by_number;
+> ALTER INDEX
+ALTER TABLE shelves RENAME CONSTRAINT one_code TO unique_code;
+> ALTER TABLE
+TABLE shelf_indexes;
+> a: text | b: text
+> by_number | unique_code
