@@ -21,6 +21,9 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
     /// <summary>The functions that the expressions so far have named. An index has their bodies instead of their calls.</summary>
     public List<ObjectLink> Functions { get; } = [];
 
+    /// <summary>True if a value for existing rows calls lastval.</summary>
+    public bool ReadsLastValue { get; private set; }
+
     /// <summary>False while nodes may be running that read only the texts of expressions.</summary>
     public bool StoresTrees => catalog.Version >= ClusterVersion.Fourth;
 
@@ -52,6 +55,8 @@ internal sealed class DefinitionBinder(DefinitionCatalog catalog, EvaluationCont
     /// <summary>Refuses a value for existing rows that DDL cannot compute.</summary>
     public void CheckForExistingRows(Expression? value, int offset)
     {
+        ReadsLastValue |= value?.Contains(static node => node is SequenceValue { IsLast: true }) == true;
+
         // It computes them with the search path of a new session.
         if (catalog.Path.Key != SearchPath.Public.Key && value?.Contains(SessionFunctions.ReadsPath) == true)
         {

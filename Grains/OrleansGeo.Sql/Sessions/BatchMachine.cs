@@ -172,6 +172,7 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
             State.NoteDefinition(catalogIndex);
         }
 
+        State.NoteSequences(new([result], Error: null));
         Completed(ConnectionRows.Of(result, _at.Command.BinaryColumns, State.Changed));
     }
 

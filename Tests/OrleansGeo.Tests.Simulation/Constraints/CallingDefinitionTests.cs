@@ -186,6 +186,8 @@ public sealed class CallingDefinitionTests
             55000 ALTER SEQUENCE numbers CYCLE
             55000 COMMENT ON SEQUENCE numbers IS 'a'
             55000 CREATE TABLE seats (id int GENERATED ALWAYS AS IDENTITY (MAXVALUE 9))
+            ok CREATE TABLE places (id int GENERATED ALWAYS AS IDENTITY)
+            55000 ALTER SEQUENCE places_id_seq AS smallint
             55000 CREATE SEQUENCE a OWNED BY turns.id; CREATE SEQUENCE b OWNED BY turns.id
             """);
         Assert.All(TableExpressions.In(Host.TableOf("items").Spec), static one => Assert.Null(one.Tree));

@@ -136,6 +136,13 @@ public sealed class SequenceObjectTests
     }
 
     [Fact]
+    public void A_rewrite_cannot_read_lastval_beside_a_new_serial() => Host.Expect("""
+        ok CREATE TABLE t (a int)
+        0A000 ALTER TABLE t ADD id serial, ADD b bigint DEFAULT lastval()
+        0A000 ALTER TABLE t ALTER a TYPE bigint USING lastval(), ADD id int GENERATED ALWAYS AS IDENTITY
+        """);
+
+    [Fact]
     public void The_options_of_an_identity_hold_for_clients_and_restores()
     {
         Ok(Host.Define("""

@@ -66,6 +66,11 @@ internal sealed class AlterTablePlanner(TableEditor editor)
             }
         }
 
+        // A rewrite computes the values of such a column from the numbers of its rows, without nextval.
+        var added = actions.OfType<TableAction.AddColumn>().Select(add => _table.FindColumn(add.Column.Name.Text));
+        SqlException.UnsupportedIf(
+            added.Any(static column => column?.Sequence is not null) && _table.Binder.ReadsLastValue,
+            "lastval in a statement that adds a serial or identity column", editor.Plan.Offset);
         editor.Finish();
         FinishSequences(actions);
     }

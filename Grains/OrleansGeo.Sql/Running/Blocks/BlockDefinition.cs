@@ -39,6 +39,7 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         var (mayDefine, isAllowed, needsCatalog) = (text.Rights.Include(block.Database, new(RightLevel.Admin, changed)), true, false);
         var creates = TemporaryStatements.Creates(statement, PathOf());
         TemporarySchema.CheckKept(request.Scope, block.Database, text.Connection);
+        var earlier = request.Scope.Whole.Sequences;
         var notices = await _run.RunAsync(request.Scope, Plan);
         if (needsCatalog)
         {
@@ -47,7 +48,8 @@ internal sealed class BlockDefinition(SqlServices sql, OpenBlock block, PartRequ
         }
 
         SqlErrors.ThrowIf(isAllowed ? null : DefinitionRunner.RefusalOf(sql.DefinitionOf(request), statement));
-        return new([], []) { Command = statement.Command, Notices = [.. notices] };
+        var taken = ReferenceEquals(request.Scope.Whole.Sequences, earlier) ? null : request.Scope.Whole.Sequences;
+        return new([], []) { Command = statement.Command, Notices = [.. notices], Sequences = taken };
 
         // Only a change of temporary objects may rely on the catalog that this node happens to have.
         DefinitionPlan Plan(SystemView view)

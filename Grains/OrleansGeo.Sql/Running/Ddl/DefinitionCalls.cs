@@ -23,8 +23,8 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
 
     public TreeEvaluation Evaluation => new(run.Prepared.Context, AnswerAsync);
 
-    // Only then may a call read currval. So the numbers need no record otherwise.
-    private bool ShowsValues => run.Request.Whole.Sql.Connection?.CurrentValues is not null;
+    // Only then can anything read currval. So the numbers need no record otherwise.
+    private bool HasSession => run.Request.Whole.Sql.Connection is not null;
 
     /// <summary>Returns the functions that the checks and generated columns of a table call.</summary>
     public static IEnumerable<SqlRoutine> FunctionsOf(TableDescriptor table, StoreCatalog catalog) =>
@@ -76,13 +76,13 @@ internal sealed class DefinitionCalls(PartRun run, TransactionAccess transaction
     {
         (SqlTable? Table, int Column) sequence = call.IsLast ? (null, 0) : DefinitionLinker.SequenceOf(call.Link, _catalog);
         var record = sequence.Table is null ? null : StoreCatalog.InfoOf(sequence.Table);
-        var taken = ShowsValues ? site.Stack.Session.Taken : null;
+        var taken = HasSession ? site.Stack.Session.Taken : null;
         return SqlValue.Int64(CurrentValues.Find(run.Request, _catalog.View, (record, sequence.Column), taken));
     }
 
     private void Note(ObjectLink link, long value, bool isNext)
     {
-        if (ShowsValues)
+        if (HasSession)
         {
             var (table, column) = DefinitionLinker.SequenceOf(link, _catalog);
             var record = StoreCatalog.InfoOf(table);

@@ -100,7 +100,7 @@ internal sealed class DefinitionRunner(SqlServices sql)
         var notices = await new PlanRun(sql, request, plan, origin) { MayDraft = statement is not DatabaseStatement }.TryRunAsync();
         if (notices is not null && !plan.IsPreparation)
         {
-            return new([], []) { Command = statement.Command, Notices = [.. notices] };
+            return new([], []) { Command = statement.Command, Notices = [.. notices], Sequences = request.Scope.Whole.Sequences };
         }
 
         if (notices is null)

@@ -225,3 +225,31 @@ ALTER TABLE many ADD earlier int DEFAULT currval('own'), ADD own int DEFAULT nex
 SELECT min(earlier), bool_and(own = earlier + 1) FROM many;
 > min: integer | bool_and: boolean
 > 1000 | t
+
+-- The session gets the values that a rewrite has taken.
+SELECT currval('own') = max(own), lastval() = max(own) FROM many;
+> ?column?: boolean | ?column?: boolean
+> t | t
+ALTER TABLE many ADD second int DEFAULT nextval('own');
+> ALTER TABLE
+SELECT currval('own') = max(second), lastval() = max(second) FROM many;
+> ?column?: boolean | ?column?: boolean
+> t | t
+BEGIN;
+ALTER TABLE many ADD third int DEFAULT nextval('own'); SELECT currval('own') = max(third) FROM many;
+COMMIT;
+> BEGIN
+> ALTER TABLE
+> ?column?: boolean
+> t
+> COMMIT
+ALTER TABLE many ALTER third TYPE bigint USING setval('own', 7);
+> ALTER TABLE
+SELECT currval('own');
+> currval: bigint
+> 7
+DO $$BEGIN ALTER TABLE many ADD fourth int DEFAULT nextval('own'); ASSERT lastval() = 1207; END$$;
+> DO
+SELECT currval('own');
+> currval: bigint
+> 1207
