@@ -243,13 +243,15 @@ COMMIT;
 > ?column?: boolean
 > t
 > COMMIT
+DELETE FROM many WHERE id > 3;
+> DELETE 1197
 ALTER TABLE many ALTER third TYPE bigint USING setval('own', 7);
 > ALTER TABLE
 SELECT currval('own');
 > currval: bigint
 > 7
-DO $$BEGIN ALTER TABLE many ADD fourth int DEFAULT nextval('own'); ASSERT lastval() = 1207; END$$;
+DO $$BEGIN ALTER TABLE many ADD fourth int DEFAULT nextval('own'); ASSERT lastval() = 10; END$$;
 > DO
 SELECT currval('own');
 > currval: bigint
-> 1207
+> 10
