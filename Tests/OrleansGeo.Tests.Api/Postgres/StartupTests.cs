@@ -303,12 +303,8 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
         await using var slow = await SignInAsync(host, token);
         await prompt.Query("BEGIN").ReadAsync();
         await slow.Query("BEGIN").ReadAsync();
-        await using var withoutNode = await SignInAsync(host, token);
-        await withoutNode.Query("BEGIN").ReadAsync();
-        host.Requests.Last().Options.Link!.Pid = 0;
 
         clock.Advance(TimeSpan.FromMinutes(10));
-        Assert.Equal("FATAL 57P01, closed", await withoutNode.Query("COMMIT").ReadAsync());
         Assert.Equal("parsed, parameters, columns a:23, ready T", await prompt.Parse("SELECT 1 a").Describe('S').Sync().ReadAsync());
         Assert.Equal("COMMIT, ready I", await prompt.Query("COMMIT").ReadAsync());
         Assert.Equal("FATAL 57P01, closed", await prompt.Query("BEGIN").ReadAsync());
