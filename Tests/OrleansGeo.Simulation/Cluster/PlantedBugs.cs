@@ -84,6 +84,8 @@ internal static class PlantedBugs
         new("rewrites.skips-own-rows", Scenario.Loads, 20),
         new(Storage.RocksDb.BulkBuffer.BugKeepsReplaced, Scenario.Loads, 4),
         new(Protocol.RowUpsert.BugResetsOtherColumns, Scenario.Upserts),
+        new(Sql.Running.CallStack.BugWritesWithoutRecord, Scenario.Calls),
+        new(Sql.Running.QueryCalls.BugReadsAtOtherTime, Scenario.Calls),
         new("clock.trusts-own-wall-clock", Scenario.Swarm),
         new("entries.have-no-limit", Scenario.Swarm),
         new("snapshots.refused-keeps-turn", Scenario.Swarm, 101),

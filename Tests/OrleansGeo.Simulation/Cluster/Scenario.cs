@@ -189,13 +189,18 @@ internal sealed class Scenario
         "upserts", "some columns of rows are imported while others are incremented, and ranges and nodes change", SwarmFeatures.DrawUpserts,
         [.. new PartialImports().Events]);
 
+    /// <summary>Statements that restart because of their functions, beside the features that disturb ranges and nodes.</summary>
+    public static Scenario Calls { get; } = OfTables(
+        "calls", "functions need more than their statements show, while ranges and nodes change", SwarmFeatures.DrawCalls,
+        [.. new RestartedCalls().Events]);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads, Upserts,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads, Upserts, Calls,
     ];
 
     /// <summary>Its name on the command line.</summary>

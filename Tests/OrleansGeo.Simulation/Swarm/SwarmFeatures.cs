@@ -24,7 +24,7 @@ internal static class SwarmFeatures
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new CrossedWaits(), new DatabaseSettings(),
         new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
-        new SortedFiles(), new PartialImports(), new LateUpgrade(), new Settling(),
+        new SortedFiles(), new PartialImports(), new RestartedCalls(), new LateUpgrade(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature that all seeds can draw was drawn, and did its work.</summary>
@@ -59,6 +59,15 @@ internal static class SwarmFeatures
         PartialImports => 1,
         ShortRetention or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DeadNodes or JoiningNodes
             or DividedTransactions or LostCleanups or ComparedReplicas or LateUpgrade or Settling => feature.Chance,
+        _ => 0,
+    });
+
+    /// <summary>The options of a seed with <see cref="RestartedCalls"/>, beside features that disturb ranges and nodes.</summary>
+    public static SimRunOptions DrawCalls(ulong seed) => Draw(seed, static feature => feature switch
+    {
+        RestartedCalls => 1,
+        RangeChanges or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DeadNodes or LostCleanups
+            or Settling => feature.Chance,
         _ => 0,
     });
 

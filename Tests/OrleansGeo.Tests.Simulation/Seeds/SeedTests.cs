@@ -47,6 +47,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("hot-rows", 1, 40),
         ("loads", 1, 24),
         ("upserts", 1, 40),
+        ("calls", 1, 40),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];

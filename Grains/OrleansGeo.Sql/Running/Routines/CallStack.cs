@@ -8,6 +8,9 @@ namespace OrleansGeo.Sql.Running;
 /// <param name="session">Its session.</param>
 internal sealed class CallStack(EvaluationContext context, SessionContext session)
 {
+    /// <summary>Test builds only: code writes although its request has no place to record its outcome.</summary>
+    public const string BugWritesWithoutRecord = "routines.writes-without-record";
+
     // An error is a small message between nodes, so it has only the last of many notices.
     private const int CharsInErrorMax = 32 << 10;
 
@@ -43,7 +46,7 @@ internal sealed class CallStack(EvaluationContext context, SessionContext sessio
     public static CallStack Of(PartRun run, SessionContext session) => new(run.Prepared.Context, session)
     {
         View = run.Scope.View,
-        MayWrite = run.Request.MayWrite && (run.Statement is not null || run.Anchor is not null),
+        MayWrite = PlantedBug.Is(BugWritesWithoutRecord) || (run.Request.MayWrite && (run.Statement is not null || run.Anchor is not null)),
         MayDefine = run.Statement is { MayDefine: true },
         LocksRows = run.Prepared.Plan.LocksRows,
     };

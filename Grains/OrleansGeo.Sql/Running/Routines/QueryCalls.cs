@@ -23,6 +23,9 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
     /// <summary>Test builds only: code that has got a lock still relies on its earlier reads.</summary>
     public const string BugIgnoresNewLocks = "routines.ignores-new-locks";
 
+    /// <summary>Test builds only: the statements of a function in a stale query read at the present time.</summary>
+    public const string BugReadsAtOtherTime = "routines.reads-at-other-time";
+
     private (WriteBuffer Own, WriteBuffer All)? _hidden;
     private bool _hasChanges;
     private bool? _callsBelowWindow;
@@ -166,6 +169,7 @@ internal sealed class QueryCalls(PartRun run, PreparedQuery query, RequestRun ou
         if (!ReadsPresent && (run.Prepared.Plan.CallsUseRows || run.NeedsTransaction) && reads is Snapshot snapshot)
         {
             bound = await snapshot.FixAsync();
+            bound = PlantedBug.Is(BugReadsAtOtherTime) ? new ReadBound.At(run.Core.Host.Clock) : bound;
         }
 
         var request = Request with
