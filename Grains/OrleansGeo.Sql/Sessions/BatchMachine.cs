@@ -69,6 +69,9 @@ internal sealed class BatchMachine(SqlBatch batch, string region, string? signed
     /// <summary>Returns the error of the current statement for an exception of an action; null if the exception is a bug.</summary>
     public GeoError? ErrorOf(Exception failure) => HasStatement && _ending is null ? SqlErrors.OfFailure(failure, _at.Command.Text) : null;
 
+    /// <inheritdoc cref="BatchResults.HaveDeallocated"/>
+    public bool HasDeallocated(string name) => _results.HaveDeallocated(name);
+
     /// <summary>Takes the error of any action.</summary>
     public void Failed(GeoError error) => _failure = error;
 

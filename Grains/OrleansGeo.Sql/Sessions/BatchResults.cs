@@ -27,6 +27,10 @@ internal sealed class BatchResults(SqlBatch batch)
     /// <summary>True if the results so far leave no room for others.</summary>
     public bool IsFull => _bytes > RequestRun.ResultBytesMax;
 
+    /// <summary>True if a statement so far has removed the prepared statement with a name.</summary>
+    public bool HaveDeallocated(string name) => _results.Exists(one =>
+        one.Result.Command is "DISCARD ALL" or "DEALLOCATE ALL" || (one.Result.Command == "DEALLOCATE" && one.Result.Subject == name));
+
     /// <summary>Records that a command was reached, which may have no statements.</summary>
     public void Reach(int command) => _reached = Math.Max(_reached, command + 1);
 

@@ -74,6 +74,10 @@ internal sealed class PreparedStatements(SessionServices sql, BatchMachine machi
         return arguments;
     }
 
+    // The port removes its statements only after the batch.
+    private SqlPreparedStatement? Find(string name) =>
+        machine.HasDeallocated(name) ? Session.Link!.Prepared?.GetValueOrDefault(name) : Find(Session, name);
+
     private async Task<SqlDescription> DescribeAsync(PartRequest request, string text, int start, ImmutableArray<int> types)
     {
         var described = await sql.Descriptions.DescribeAsync(
@@ -104,7 +108,7 @@ internal sealed class PreparedStatements(SessionServices sql, BatchMachine machi
                 SqlStates.LimitExceeded, $"a connection can prepare {CountMax} statements of {CharsMax} characters; deallocate some");
         }
 
-        if (Find(Session, prepare.Name.Text) is not null)
+        if (Find(prepare.Name.Text) is not null)
         {
             throw new SqlException(SqlStates.DuplicateStatement, $"prepared statement \"{prepare.Name.Text}\" already exists");
         }
@@ -118,7 +122,7 @@ internal sealed class PreparedStatements(SessionServices sql, BatchMachine machi
     private async Task BindAsync(PartRequest request, SessionStatement.Execute execute)
     {
         var name = execute.Name.Text;
-        var prepared = Find(Session, name)
+        var prepared = Find(name)
             ?? throw new SqlException(SqlStates.UndefinedStatement, $"prepared statement \"{name}\" does not exist");
 
         // As in PostgreSQL, a statement without parameters ignores all arguments.

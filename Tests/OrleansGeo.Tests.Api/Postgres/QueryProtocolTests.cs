@@ -260,6 +260,8 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
         Assert.Contains("row ann", await _client.Query("SHOW app.user").ReadAsync(), StringComparison.Ordinal);
         await ExpectAsync("ERROR 42P05, ready I", _client.Query("PREPARE s AS SELECT 1"));
         await ExpectAsync("ERROR 54001, ready I", _client.Query("EXECUTE again"));
+        await ExpectAsync("DEALLOCATE, ERROR 26000, ready I", _client.Query("DEALLOCATE u; EXECUTE u"));
+        await ExpectAsync("DEALLOCATE ALL, PREPARE, ready I", _client.Query("DEALLOCATE ALL; PREPARE s AS SELECT 1"));
     }
 
     [Fact]
