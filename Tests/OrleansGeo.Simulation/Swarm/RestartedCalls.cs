@@ -40,6 +40,7 @@ internal sealed class RestartedCalls : SwarmFeature
             CREATE FUNCTION other.hidden(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN public.log(n); END $$;
             CREATE FUNCTION unseen(n int) RETURNS int LANGUAGE plpgsql
                 AS $$ BEGIN SET LOCAL search_path = other, public; RETURN hidden(n); END $$;
+            CREATE FUNCTION after_read(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN PERFORM 1 FROM rules; RETURN unseen(n); END $$;
             CREATE FUNCTION run(n int, command text) RETURNS int LANGUAGE plpgsql
                 AS $$ BEGIN PERFORM log(n); EXECUTE command; RETURN n; END $$;
             CREATE FUNCTION total() RETURNS bigint LANGUAGE plpgsql STABLE AS $$ BEGIN RETURN (SELECT count(*) FROM journal); END $$
@@ -66,7 +67,7 @@ internal sealed class RestartedCalls : SwarmFeature
     private static string ArrayOf(List<long> numbers) => $"ARRAY[{string.Join(',', numbers)}]::int[]";
 
     private string CallOf(long number, params string[] commands) =>
-        Pick([$"SELECT log({number})", $"SELECT unseen({number})", $"SELECT run({number}, '{Pick(commands)}')"]);
+        Pick([$"SELECT log({number})", $"SELECT {Pick(["unseen", "after_read"])}({number})", $"SELECT run({number}, '{Pick(commands)}')"]);
 
     private async Task RequestAsync()
     {
