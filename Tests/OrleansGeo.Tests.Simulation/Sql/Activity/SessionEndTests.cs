@@ -135,7 +135,7 @@ public sealed class SessionEndTests
 
         Assert.Equal("true", _story.Ask("SELECT pg_terminate_backend(b) FROM pg_stat_activity, unnest(pg_blocking_pids(pid)) b"));
         Assert.Equal(("UPDATE 1", "40001"), (_story.Locks.Finish(waiter).ToString(), _story.Locks.Send(holder, "COMMIT")));
-        Assert.Equal("0A000", _story.Locks.Send(holder, "SELECT pg_backend_pid()"));
+        Assert.Equal("request", _story.Locks.Send(holder, "SELECT backend_type FROM pg_stat_activity WHERE pid = pg_backend_pid()"));
     }
 
     [Fact]

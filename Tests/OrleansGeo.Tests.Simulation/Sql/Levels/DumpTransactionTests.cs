@@ -70,7 +70,7 @@ public sealed class DumpTransactionTests
         var story = new LevelStory();
         story.Begin(1, Create);
         var dump = story.Begin(1, SetUpDump);
-        Assert.Equal("CHECK (at >= '2024-01-01 00:00:00+00'); t; 256", story.Send(dump, Select));
+        Assert.Equal("CHECK ((at >= '2024-01-01 00:00:00+00'::timestamp with time zone)); t; 256", story.Send(dump, Select));
     }
 
     [Long]
