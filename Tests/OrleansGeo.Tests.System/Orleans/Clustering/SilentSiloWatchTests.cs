@@ -50,6 +50,17 @@ public sealed class SilentSiloWatchTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Joining_silo_evicts_the_silo_of_a_lost_node()
+    {
+        var joining = Entries.Entry(3, SiloStatus.Joining);
+        await Entries.InsertAsync(_table, joining);
+        _watch = new(_table, joining.SiloAddress, _ => Task.FromResult(false), _time, new RecordedLog<SilentSiloWatch>());
+        await _watch.CheckAsync(Cancellation);
+        Assert.Equal(SiloStatus.Active, await WatchAsync(seconds: 40));
+        Assert.Equal(SiloStatus.Dead, await WatchAsync(seconds: 5));
+    }
+
+    [Fact]
     public async Task Evicted_silo_evicts_no_other()
     {
         await Entries.UpdateAsync(_table, Entries.Entry(1, SiloStatus.Dead));
