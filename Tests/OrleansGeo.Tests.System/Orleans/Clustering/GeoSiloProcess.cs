@@ -61,27 +61,14 @@ internal sealed class GeoSiloProcess : ProductProcess
     /// <summary>Waits until the node reports no missing leaseholders and replicas.</summary>
     public Task ReadyAsync() => UntilAsync("it is ready", IsReadyAsync);
 
+    /// <summary>Waits until the node handles requests, even if the cluster lacks replicas.</summary>
+    public Task ServesAsync() => UntilAsync("it handles requests", async () => await ReasonAsync("/readyz") is null);
+
     /// <summary>Returns whether the node reports no missing leaseholders and replicas.</summary>
     public async Task<bool> IsReadyAsync() => await ReasonNotReadyAsync() is null;
 
     /// <summary>Returns the node's answer if it is not ready, or the reason why there is no answer; null if it is ready.</summary>
-    public async Task<string?> ReasonNotReadyAsync()
-    {
-        try
-        {
-            using var health = await _http.GetAsync(new Uri("/v1/cluster/health", UriKind.Relative), Cancellation);
-
-            // The first version reports the health of the cluster at /readyz.
-            using var answer = health.StatusCode == HttpStatusCode.NotFound
-                ? await _http.GetAsync(new Uri("/readyz", UriKind.Relative), Cancellation)
-                : health;
-            return answer.StatusCode == HttpStatusCode.OK ? null : await answer.Content.ReadAsStringAsync(Cancellation);
-        }
-        catch (HttpRequestException failure)
-        {
-            return failure.Message;
-        }
-    }
+    public Task<string?> ReasonNotReadyAsync() => ReasonAsync("/v1/cluster/health");
 
     /// <summary>Sends JSON through <see cref="Retry"/>, checks the status and returns the body.</summary>
     public async Task<string> SendAsync(HttpMethod method, string path, string? json, HttpStatusCode expected)
@@ -103,5 +90,23 @@ internal sealed class GeoSiloProcess : ProductProcess
     {
         base.Dispose(disposing);
         _http.Dispose();
+    }
+
+    private async Task<string?> ReasonAsync(string probe)
+    {
+        try
+        {
+            using var health = await _http.GetAsync(new Uri(probe, UriKind.Relative), Cancellation);
+
+            // The first version reports the health of the cluster at /readyz.
+            using var answer = health.StatusCode == HttpStatusCode.NotFound
+                ? await _http.GetAsync(new Uri("/readyz", UriKind.Relative), Cancellation)
+                : health;
+            return answer.StatusCode == HttpStatusCode.OK ? null : await answer.Content.ReadAsStringAsync(Cancellation);
+        }
+        catch (HttpRequestException failure)
+        {
+            return failure.Message;
+        }
     }
 }

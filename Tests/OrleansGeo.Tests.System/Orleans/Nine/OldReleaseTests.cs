@@ -30,7 +30,7 @@ public sealed class OldReleaseTests(NineSilosFixture shared)
 
         await ReplaceAsync(cluster, silos[0], cluster.Current.With("GEO_MIGRATE_WITHOUT", "n3"));
         await ReplaceAsync(cluster, silos[1], cluster.Current);
-        await silos[1].Process!.ReadyAsync();
+        await silos[1].Process!.ServesAsync();
         await cluster.ShowsAsync("3 [\"n3\"]");
         await cluster.CheckRowsAsync(UpgradedCluster.Database);
 
