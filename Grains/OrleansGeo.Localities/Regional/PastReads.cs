@@ -51,10 +51,10 @@ internal static class PastReads
     }
 
     /// <summary>The error for a timestamp at which the partitions of a table are not known.</summary>
-    public static GeoError TooOld(
-        TableDescriptor table, HlcTimestamp oldest) => CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest)) with
-    {
-        Detail = $"{table.Spec.Name} stopped being regional by row before all nodes were upgraded; "
-            + $"the oldest timestamp that can be read is {oldest}",
-    };
+    public static GeoError TooOld(TableDescriptor table, HlcTimestamp oldest) =>
+        CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest)) with
+        {
+            Detail = $"{table.Spec.Name} stopped being regional by row before all nodes were upgraded; "
+                + $"the oldest timestamp that can be read is {oldest}",
+        };
 }

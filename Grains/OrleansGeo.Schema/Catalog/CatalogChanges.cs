@@ -284,9 +284,9 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         partition.Id,
         table.EffectiveGoal,
         placed.LeasePreferences)
-    {
-        IsGlobal = table.Spec.Locality is TableLocality.Global,
-    };
+        {
+            IsGlobal = table.Spec.Locality is TableLocality.Global,
+        };
 
     private SortedSet<string> Regions() => new(core.View.Nodes.Values.Select(node => node.Region), StringComparer.Ordinal);
 

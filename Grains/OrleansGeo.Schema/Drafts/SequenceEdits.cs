@@ -6,19 +6,19 @@ namespace OrleansGeo.Schema.Drafts;
 internal static class SequenceEdits
 {
     /// <summary>Returns the tables that a change writes, or the error that refuses it.</summary>
-    public static (TableDescriptor[] Tables, GeoError? Error) Apply(
-        SystemView view, TableDescriptor sequence, SequenceChange change) => change switch
-    {
-        SequenceChange.RenameSerial rename => RenameSerial(sequence, rename),
-        SequenceChange.WidenSerial widen => WidenSerial(sequence, widen),
-        SequenceChange.SetOptions set when set.Planned.SequenceLimits is null => SetIdentity(sequence, set),
-        _ when !SequenceObjects.Is(sequence.Spec) => ([], Successors.Changed),
-        SequenceChange.Drop drop when sequence.Id != drop.Planned.Id => ([], Successors.Changed),
-        SequenceChange.SetOptions set when sequence.Spec.Columns[0] != set.Planned => ([], Successors.Changed),
-        SequenceChange.SetOptions set => ([WithOptions(sequence, set.Counter)], null),
-        SequenceChange.SetOwner set => WithOwner(view, sequence, set),
-        _ => Drop(ObjectGraph.Of(view, sequence.Database), sequence, ((SequenceChange.Drop)change).Cascades),
-    };
+    public static (TableDescriptor[] Tables, GeoError? Error) Apply(SystemView view, TableDescriptor sequence, SequenceChange change) =>
+        change switch
+        {
+            SequenceChange.RenameSerial rename => RenameSerial(sequence, rename),
+            SequenceChange.WidenSerial widen => WidenSerial(sequence, widen),
+            SequenceChange.SetOptions set when set.Planned.SequenceLimits is null => SetIdentity(sequence, set),
+            _ when !SequenceObjects.Is(sequence.Spec) => ([], Successors.Changed),
+            SequenceChange.Drop drop when sequence.Id != drop.Planned.Id => ([], Successors.Changed),
+            SequenceChange.SetOptions set when sequence.Spec.Columns[0] != set.Planned => ([], Successors.Changed),
+            SequenceChange.SetOptions set => ([WithOptions(sequence, set.Counter)], null),
+            SequenceChange.SetOwner set => WithOwner(view, sequence, set),
+            _ => Drop(ObjectGraph.Of(view, sequence.Database), sequence, ((SequenceChange.Drop)change).Cascades),
+        };
 
     private static (TableDescriptor[], GeoError?) Drop(ObjectGraph objects, TableDescriptor sequence, bool cascades)
     {

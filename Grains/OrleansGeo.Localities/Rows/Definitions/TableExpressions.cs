@@ -64,16 +64,16 @@ internal static class TableExpressions
         Map(after, one => Follow(one, before, after, change));
 
     /// <summary>Does the same for the record of a table, which also has the checks that are being added.</summary>
-    public static TableDescriptor Follow(
-        TableSpec before, TableDescriptor after, Func<TableExpression, Expression, Expression> change) => after with
-    {
-        Spec = Follow(before, after.Spec, change),
-        PendingChecks =
-        [
-            .. after.PendingChecks.Select(one =>
-                one with { Check = one.Check.With(Follow(TableExpression.Of(one.Check), before, after.Spec, change)) }),
-        ],
-    };
+    public static TableDescriptor Follow(TableSpec before, TableDescriptor after, Func<TableExpression, Expression, Expression> change) =>
+        after with
+        {
+            Spec = Follow(before, after.Spec, change),
+            PendingChecks =
+            [
+                .. after.PendingChecks.Select(one =>
+                    one with { Check = one.Check.With(Follow(TableExpression.Of(one.Check), before, after.Spec, change)) }),
+            ],
+        };
 
     /// <summary>Does the same for one expression.</summary>
     public static TableExpression Follow(

@@ -44,13 +44,13 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         return error is null ? (new([IndexRequests.Write(table, altered), .. released]), null) : (null, error);
     }
 
-    private ValueTask<GeoError?> CheckVersionAsync(
-        RequestState scope, TableAlteration alteration, TableDescriptor altered) => alteration switch
-    {
-        TableAlteration.KeepVersions or TableAlteration.DropFormerName => default,
-        TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,
-        _ => DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec),
-    };
+    private ValueTask<GeoError?> CheckVersionAsync(RequestState scope, TableAlteration alteration, TableDescriptor altered) =>
+        alteration switch
+        {
+            TableAlteration.KeepVersions or TableAlteration.DropFormerName => default,
+            TableAlteration.DropCheck or TableAlteration.DropForeignKey => default,
+            _ => DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec),
+        };
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanRenameAsync(RequestState scope, TableRef name, string newName)
     {

@@ -38,7 +38,7 @@ internal static class DefinitionErrors
             return $"the view {table.Name} has a query or a trigger that the previous release cannot run";
         }
 
-        if (table.Columns.FirstOrDefault(static one => one is not { IdentityLimits: null, SequenceComment: null, OtherSequences: null }
+        if (table.Columns.FirstOrDefault(static one => one is (not { IdentityLimits: null, SequenceComment: null, OtherSequences: null })
             or { SequenceType: not null, Sequence.Kind: not SequenceKind.Serial }) is { } owner)
         {
             return $"the column {owner.Name} owns several sequences, or has an identity with limits, a comment or a type of its own";
