@@ -81,14 +81,16 @@ internal sealed class EndpointSelector
     {
         lock (_lock)
         {
+            // Read before the check starts, because a check that ends at once replaces it.
+            var selected = _selected;
             var isDue = _checkedAt is not { } at || _time.GetElapsedTime(at) >= _options.CheckPeriod;
-            if (_all.Count > 1 && isDue && _selected.IsCompleted)
+            if (_all.Count > 1 && isDue && selected.IsCompleted)
             {
                 _checkedAt = _time.GetTimestamp();
-                _ = CheckAsync(_selected);
+                _ = CheckAsync(selected);
             }
 
-            return _selected;
+            return selected;
         }
     }
 
