@@ -97,7 +97,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     {
         // A later statement may miss a change of another session. Its holds or the commit then find that out.
         var core = sql.Core;
-        if (!HasCurrentCatalog && !(mayBeTemporary && Temporary is not null))
+        if (!HasCurrentCatalog && !(mayBeTemporary && Temporary is not null && core.View.Databases.ContainsKey(database)))
         {
             SqlErrors.ThrowIf(await core.RefreshSystemAsync(scope) ?? await TableWait.AwaitPublicationAsync(core, scope, database));
             HasCurrentCatalog = true;
