@@ -1,6 +1,6 @@
 namespace OrleansGeo.Primitives;
 
-/// <summary>What fills a gap in the stored query of a view. The numbers are stored.</summary>
+/// <summary>The kind of a placeholder in a view's stored query. The numbers are stored, so they must not change.</summary>
 public enum ViewGap : byte
 {
     /// <summary>The name of a table, view, sequence, function or type.</summary>

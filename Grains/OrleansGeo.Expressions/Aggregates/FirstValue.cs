@@ -1,6 +1,6 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>Keeps the value of the first row of a group, for a column that a query may select although it is no key.</summary>
+/// <summary>Keeps the value of the first row of a group, for a selected column that is not in GROUP BY.</summary>
 internal sealed class FirstValue : AggregateState
 {
     private SqlValue? _value;

@@ -1,8 +1,8 @@
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// The operator <c>||</c> between json and a literal or parameter without a type. It joins strings, as in PostgreSQL. In a definition
-/// that is stored as a string it merges JSON values, because indexes and rows hold such results.
+/// The operator <c>||</c> between json and a literal or parameter without a type. It joins strings, as in PostgreSQL. It merges JSON
+/// values instead if its definition is stored as a string, because existing indexes and rows contain the merged values.
 /// </summary>
 internal static class JsonConcatenation
 {

@@ -80,7 +80,7 @@ internal enum TypeKind
     AnyCompatibleArray,
 }
 
-/// <summary>A built-in type that is no array, with the names and oids that it has in PostgreSQL.</summary>
+/// <summary>A built-in scalar type, with its PostgreSQL names and oids.</summary>
 /// <param name="Kind">Its kind.</param>
 /// <param name="Display">The name that pg_typeof prints.</param>
 /// <param name="ShortName">The name in pg_type.</param>

@@ -15,6 +15,6 @@ internal static class TypeBehaviors
         : type.IsVector ? new VectorBehavior(type, Of(element))
         : s_ofArrays[(int)element.Kind];
 
-    /// <summary>Does the same for a built-in type that is no array, without a collation.</summary>
+    /// <summary>Returns the behaviour of a built-in scalar type without a collation.</summary>
     public static TypeBehavior Of(TypeKind kind) => s_ofScalars[(int)kind];
 }

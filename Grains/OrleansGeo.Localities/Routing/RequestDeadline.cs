@@ -1,8 +1,8 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// The deadline of a part of a request. Each part has its own timeout, but the prolonging of one moves the deadlines of all. It is a view
-/// of a <see cref="RequestState"/>, and stores nothing itself.
+/// The deadline of a part of a request. Each part has its own timeout, but extending one deadline extends all of them.
+/// <see cref="RequestState"/> stores the values.
 /// </summary>
 internal readonly ref struct RequestDeadline(RequestState part, ref TimeSpan timeout)
 {

@@ -56,7 +56,7 @@ internal sealed class RequestState
     /// <summary>The catalog in which the request finds the definitions of tables.</summary>
     public SystemView View => _schema.Draft?.View ?? SessionView;
 
-    /// <summary>That catalog without the uncommitted changes of its transaction.</summary>
+    /// <summary>The session's catalog, without uncommitted changes.</summary>
     public SystemView SessionView => _whole.Temporary?.View ?? Host.System;
 
     /// <summary>

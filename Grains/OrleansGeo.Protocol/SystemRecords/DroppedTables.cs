@@ -3,9 +3,9 @@ using System.Globalization;
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The rules for the records of dropped tables. A table that is kept for an undo has its name, '@' and its id as its name, and the version
-/// of its record is the time of the drop, unless it has <see cref="TableDescriptor.DroppedAt"/>. A record with a plain name is being
-/// removed, and never comes back. Pure.
+/// The rules for the records of dropped tables. A table that is kept for an undo is named <c>name@id</c>. The time of its drop is
+/// <see cref="TableDescriptor.DroppedAt"/> if that is set, and otherwise the record's version. A record without this suffix is being
+/// removed, and cannot be restored. The methods have no side effects.
 /// </summary>
 internal static class DroppedTables
 {

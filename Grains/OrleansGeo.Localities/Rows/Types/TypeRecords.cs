@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// The records of enums and domains. The last column of such a record has the type that it defines. Every column with that type has a copy
-/// of the definition, with the id of the record. See docs/adr/0078. Pure.
+/// of the definition and the record's id. The methods have no side effects. See docs/adr/0078.
 /// </summary>
 internal static class TypeRecords
 {

@@ -5,8 +5,8 @@ using OrleansGeo.Sql.Planning.Catalog;
 namespace OrleansGeo.Sql.Running;
 
 /// <summary>
-/// Makes the calls in the checks, defaults and generated columns of writes that have no plan: the requests of other interfaces, the actions
-/// of foreign keys, and the work of DDL on existing rows. See docs/adr/0093.
+/// Calls the functions in checks, defaults and generated columns when a write has no query plan. Such writes come from other interfaces,
+/// from foreign key actions, and from DDL that changes existing rows. See docs/adr/0093.
 /// </summary>
 /// <param name="run">The statement on whose behalf the calls are made.</param>
 /// <param name="transaction">Its transaction.</param>
