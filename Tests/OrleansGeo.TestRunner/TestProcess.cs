@@ -20,6 +20,7 @@ internal static class TestProcess
         using var process = Start(command);
         var gate = new Lock();
         var outputEnded = new TaskCompletionSource();
+        var timeIsUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         process.OutputDataReceived += (_, line) => _ = Read(line.Data) || outputEnded.TrySetResult();
         process.ErrorDataReceived += (_, line) => Read(line.Data);
         process.BeginOutputReadLine();
@@ -30,7 +31,13 @@ internal static class TestProcess
         await using var interrupt = stop.Register(() => _ = InterruptAsync(process));
 
         // A wait without a limit would also wait for the end of the output, which a server that was left behind can keep open.
-        await Task.Run(() => process.WaitForExit(int.MaxValue), CancellationToken.None);
+        var exit = Task.Run(() => process.WaitForExit(int.MaxValue), CancellationToken.None);
+        if (await Task.WhenAny(exit, timeIsUp.Task) != exit)
+        {
+            process.Kill(entireProcessTree: true);
+            await exit;
+        }
+
         await Task.WhenAny(outputEnded.Task, Task.Delay(s_stopTimeout, CancellationToken.None));
         return process.ExitCode;
 
@@ -40,6 +47,7 @@ internal static class TestProcess
             return line is not null;
         }
 
+        // Output can arrive after the process was disposed, so this does not use it.
         void Update(Action change)
         {
             lock (gate)
@@ -47,7 +55,7 @@ internal static class TestProcess
                 change();
                 if (results.HasStopped)
                 {
-                    process.Kill(entireProcessTree: true);
+                    timeIsUp.TrySetResult();
                 }
             }
         }
