@@ -58,6 +58,13 @@ public sealed record ForeignKeySpec(
     /// <summary>Orders the keys that refer to one table by their age. Among keys of one rank, those of older tables are older.</summary>
     [StoredSince(4)]
     internal int Rank { get; init; }
+
+    /// <summary>
+    /// True if this is the stored form of <see cref="TableLocality.RegionalByRow.Follows"/>. Such a key only places rows: it has no
+    /// actions, and lets a parent be deleted. It is <see cref="Valid"/> if every row is known to be in the region of its parent.
+    /// </summary>
+    [StoredSince(4)]
+    internal bool IsFollowing { get; init; }
 }
 
 /// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>

@@ -18,8 +18,12 @@ public abstract record TableLocality
     /// The rule that computes the region from other columns. If null, the writer sets the region, or it is that of the called node.
     /// </param>
     /// <param name="Rehome">Whether a row moves to the region where it is used.</param>
-    [Encoded(2)]
-    public sealed record RegionalByRow(string Column, RegionRule? As = null, RehomePolicy Rehome = RehomePolicy.Never) : TableLocality;
+    [Encoded(2, 5)]
+    public sealed record RegionalByRow(string Column, RegionRule? As = null, RehomePolicy Rehome = RehomePolicy.Never) : TableLocality
+    {
+        /// <summary>If it is set, each row is in the region of its parent, and moves with it.</summary>
+        public RowParent? Follows { get; init; }
+    }
 
     /// <summary>Strong reads are local in every region of the database. A write needs a round trip to the farthest region.</summary>
     [Encoded(3, 4)]
@@ -34,6 +38,19 @@ public abstract record TableLocality
         /// <inheritdoc />
         public override int GetHashCode() => Except.Length;
     }
+}
+
+/// <summary>The row of another table in whose region a row is stored.</summary>
+/// <param name="Table">The table of the parent. It must be regional by row.</param>
+/// <param name="Columns">The columns of the following row that have the primary key of the parent.</param>
+[Encoded]
+public sealed record RowParent(string Table, ImmutableArray<string> Columns)
+{
+    /// <summary>Structural equality.</summary>
+    public bool Equals(RowParent? other) => Table == other?.Table && Columns.AsSpan().SequenceEqual(other.Columns.AsSpan());
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(Table, Columns.AsSpan().Length);
 }
 
 /// <summary>Whether a row moves to the region of its users.</summary>

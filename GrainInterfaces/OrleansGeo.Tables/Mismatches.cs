@@ -37,7 +37,8 @@ internal static class Mismatches
     {
         TableLocality.Regional regional => $"regional in {regional.Region ?? "the primary region"}",
         TableLocality.RegionalByRow byRow => $"regional by row, by {byRow.Column}, rehome {Text(byRow.Rehome)}"
-            + string.Concat((byRow.As?.Cases ?? []).Select(Text)),
+            + string.Concat((byRow.As?.Cases ?? []).Select(Text))
+            + (byRow.Follows is { } parent ? $", follows {parent.Table} ({string.Join(", ", parent.Columns)})" : ""),
         TableLocality.Global { Except: [_, ..] except } => $"global except {Text(except)}",
         _ => "global",
     };

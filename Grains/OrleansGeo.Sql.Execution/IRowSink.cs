@@ -33,6 +33,9 @@ internal interface IRowSink
     /// <exception cref="SqlException">A constraint is violated.</exception>
     void Check(SqlTable table, SqlValue[] row);
 
+    /// <summary>Returns the region of each parent that some values of <see cref="SqlTable.Following"/> name, or a null value.</summary>
+    ValueTask<SqlValue[]> FindParentsAsync(SqlTable table, List<SqlValue[]> parents) => throw SqlException.Unsupported("FOLLOWS");
+
     /// <summary>Takes the next values of the sequence of a column. They are not given back if the statement fails.</summary>
     ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count);
 

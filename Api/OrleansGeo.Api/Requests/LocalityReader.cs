@@ -62,8 +62,10 @@ internal static class LocalityReader
         }
 
         var rehome = members.Choice("rehome", SchemaWords.RehomePolicies) ?? RehomePolicy.Never;
-        return new(column, cases.IsEmpty ? null : new(cases), rehome);
+        return new(column, cases.IsEmpty ? null : new(cases), rehome) { Follows = members.Object("follows", Parent) };
     }
+
+    private static RowParent Parent(JsonMembers members) => new(members.RequiredText("table"), [.. members.Texts("columns")]);
 
     private static RegionCase Case(JsonMembers members, ImmutableArray<ColumnSpec> columns)
     {

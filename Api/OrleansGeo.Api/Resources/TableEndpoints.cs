@@ -34,7 +34,7 @@ internal static class TableEndpoints
 
     private static Task<IResult> Create(string db, HttpContext http, IGeoStore store) =>
         JsonBody.ExecuteAsync(http, SpecReader.Table, async spec => Answer.Of(
-            await store.CreateTableAsync(db, spec, spec.ForeignKeys.IsEmpty ? http.Options() : http.PatientOptions(), http.RequestAborted),
+            await store.CreateTableAsync(db, spec, HasParents(spec) ? http.PatientOptions() : http.Options(), http.RequestAborted),
             TableView.Of, StatusCodes.Status201Created,
             $"{http.Request.PathBase}{RowPath.OfTable(db, spec.Name)}"));
 
@@ -58,4 +58,7 @@ internal static class TableEndpoints
 
     private static async Task<IResult> Drop(string db, string table, HttpContext http, IGeoStore store) =>
         Answer.Done(await store.DropTableAsync(new(db, table), http.Options(), http.RequestAborted));
+
+    private static bool HasParents(TableSpec table) =>
+        !table.ForeignKeys.IsEmpty || table.Locality is TableLocality.RegionalByRow { Follows: not null };
 }

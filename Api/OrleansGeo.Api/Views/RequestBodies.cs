@@ -35,12 +35,15 @@ internal sealed record RegionCaseBody(string Region, JsonObject? When = null);
 /// The placement of a table's rows. <c>type</c> is regional, global or regional-by-row. For regional, <c>region</c> is primary or the name
 /// of a region. For regional-by-row, each row is in the region that the string column <c>column</c> names (default: region); the column is
 /// added if it is not listed. <c>as</c> computes that region: the first case that applies. Without <c>as</c>, the writer sets it, or it is
-/// the region of the called node. <c>rehome</c> is never, on-write or on-access. Writes of a global table do not wait for the regions in
-/// <c>except</c>, whose strong reads go to the leaseholder.
+/// the region of the called node. With <c>follows</c>, it is the region of the row's parent. <c>rehome</c> is never, on-write or on-access.
+/// Writes of a global table do not wait for the regions in <c>except</c>, whose strong reads go to the leaseholder.
 /// </summary>
 internal sealed record LocalityBody(
     string Type, string? Region = "primary", string? Column = null, ImmutableArray<RegionCaseBody>? As = null, string? Rehome = null,
-    ImmutableArray<string>? Except = null);
+    ImmutableArray<string>? Except = null, ParentBody? Follows = null);
+
+/// <summary>The table whose rows a table follows, and the columns of the following table that have its primary key.</summary>
+internal sealed record ParentBody(string Table, ImmutableArray<string> Columns);
 
 /// <summary>
 /// A secondary index to create. In a unique index no two rows of the table have the same values, whatever their regions; nulls are not

@@ -119,6 +119,9 @@ internal sealed record LocalityView(string Type, string? Region = null)
     /// <summary>When a row moves to the region of its users.</summary>
     public string? Rehome { get; init; }
 
+    /// <summary>The parent in whose region each row is.</summary>
+    public ParentBody? Follows { get; init; }
+
     /// <summary>Regions that writes of a global table do not wait for.</summary>
     public ImmutableArray<string>? Except { get; init; }
 
@@ -132,6 +135,7 @@ internal sealed record LocalityView(string Type, string? Region = null)
             Column = byRow.Column,
             As = byRow.As is { } rule ? [.. rule.Cases.Select(RegionCaseView.Of)] : null,
             Rehome = SchemaWords.Of(byRow.Rehome),
+            Follows = byRow.Follows is { } parent ? new(parent.Table, parent.Columns) : null,
         },
         _ => throw new System.Diagnostics.UnreachableException($"no view for {locality}"),
     };

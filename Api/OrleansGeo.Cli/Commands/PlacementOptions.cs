@@ -43,6 +43,8 @@ internal sealed class PlacementOptions
         {
             Regional => $"{type} in {locality.Text("region")}",
             "global" when locality.Has("except") => $"{type} except {locality.Text("except")}",
+            "regional-by-row" when locality.TryGetProperty("follows", out var parent) =>
+                $"{type}, column {locality.Text("column")}, follows {parent.Text("table")} ({parent.Text("columns")})",
             "regional-by-row" => $"{type}, column {locality.Text("column")}, rehome {locality.Text("rehome")}",
             _ => type,
         };

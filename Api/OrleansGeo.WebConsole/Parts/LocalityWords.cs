@@ -7,6 +7,7 @@ internal static class LocalityWords
     {
         TableLocality.Global => "global",
         TableLocality.Regional => "regional",
+        TableLocality.RegionalByRow { Follows: { } parent } => $"follows {parent.Table}",
         _ => "by row",
     };
 
@@ -14,6 +15,8 @@ internal static class LocalityWords
     {
         TableLocality.Global => "Global: every region reads it locally, and writes wait for the farthest region",
         TableLocality.Regional => $"Regional: at home in {table.HomeRegion}",
+        TableLocality.RegionalByRow { Follows: { } parent } =>
+            $"Regional by row: each row is at home with the row of {parent.Table} that it names in {string.Join(", ", parent.Columns)}",
         _ => $"Regional by row: each row is at home in the region that its column {RegionColumn(table)} names",
     };
 

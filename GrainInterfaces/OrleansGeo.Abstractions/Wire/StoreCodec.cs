@@ -34,8 +34,13 @@ internal static partial class StoreCodec
     private const byte WithWrites = 9;
     private const byte WithArgumentTypes = 10;
 
+    private const byte ByRow = 2;
     private const byte GlobalEverywhere = 3;
     private const byte GlobalExcept = 4;
+    private const byte ByRowFollowing = 5;
+
+    // The first version of the fields in answers whose readers know ByRowFollowing.
+    private const byte WithFollowing = 4;
 
     public static void WriteResult<T>(CodecWriter writer, GeoResult<T> result, ItemWriter<T> write)
         where T : class
@@ -245,7 +250,9 @@ internal static partial class StoreCodec
     {
         writer.WriteInt64(table.Id);
         writer.WriteString(table.Database);
-        Write(writer, table.Spec);
+        Write(writer, writer.FieldVersion < WithFollowing && table.Spec.Locality is TableLocality.RegionalByRow byRow
+            ? table.Spec with { Locality = byRow with { Follows = null } }
+            : table.Spec);
         writer.WriteList(table.ColumnIds, static (writer, id) => writer.WriteInt32(id));
         writer.WriteInt32(table.SchemaVersion);
         writer.WriteString(table.HomeRegion);
@@ -414,6 +421,19 @@ internal static partial class StoreCodec
         reader.ReadFieldVersion("a request");
         return read(ref reader);
     }
+
+    private static void WriteCase(CodecWriter writer, TableLocality.RegionalByRow byRow)
+    {
+        writer.WriteByte(byRow.Follows is null ? ByRow : ByRowFollowing);
+        WriteFields(writer, byRow);
+        if (byRow.Follows is { } parent)
+        {
+            Write(writer, parent);
+        }
+    }
+
+    private static TableLocality.RegionalByRow ReadTableLocalityRegionalByRow(ref CodecReader reader, byte number) =>
+        ReadTableLocalityRegionalByRow(ref reader) with { Follows = number == ByRow ? null : ReadRowParent(ref reader) };
 
     private static void WriteCase(CodecWriter writer, TableLocality.Global global)
     {

@@ -183,7 +183,8 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
     private static bool KeepsOnlyResult(TransactionState transaction) => transaction.Reads.Statement is { ForgetsQueries: true };
 
-    // The spans are those of all regions. A row can become a child without a change of an index that lacks one of the columns.
+    // The spans are those of all regions, unless followers were sought in one region. A row can become a child without a change of an index
+    // that lacks one of the columns.
     private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)
     {
         var isUsable = search.Index is not { } used || Array.TrueForAll(search.Key.Columns, used.Holds);
@@ -192,9 +193,9 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         foreach (var scan in isUsable ? neighbours.Select(search.Of) : [search.Pattern])
         {
             // A bound may be too large for a key, although values between the bounds are not.
-            var everywhere = scan with { Index = index?.Spec.Name, Region = null };
-            if (TryPlan(scope, search, everywhere, out var page, out var span) is null
-                || (scan.Prefix.IsEmpty && TryPlan(scope, search, everywhere with { From = null, To = null }, out page, out span) is null))
+            var whole = scan with { Index = index?.Spec.Name, Region = search.Key.Spec.IsFollowing ? scan.Region : null };
+            if (TryPlan(scope, search, whole, out var page, out var span) is null
+                || (scan.Prefix.IsEmpty && TryPlan(scope, search, whole with { From = null, To = null }, out page, out span) is null))
             {
                 spans.AddRange(page.PlacesOf(span));
             }

@@ -47,10 +47,12 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableDescriptor child, Ref
     public static ForeignKey? Of(SystemView view, TableDescriptor child, ForeignKeySpec spec) =>
         Find(view, spec.Link!.Parent, child) is { } parent ? Of(view, spec, child, parent) : null;
 
-    /// <summary>
-    /// Returns the foreign keys that refer to a table. The view is at least as new as the record, so a key that it lacks was dropped.
-    /// </summary>
-    public static IEnumerable<ForeignKey> To(SystemView view, TableDescriptor parent) => parent.Referrers
+    /// <summary>Returns the foreign keys that refer to a table, without those of FOLLOWS.</summary>
+    public static IEnumerable<ForeignKey> To(SystemView view, TableDescriptor parent) =>
+        AllTo(view, parent).Where(static key => !key.Spec.IsFollowing);
+
+    /// <summary>Returns them with those of FOLLOWS. The view is at least as new as the record, so a key that it lacks was dropped.</summary>
+    public static IEnumerable<ForeignKey> AllTo(SystemView view, TableDescriptor parent) => parent.Referrers
         .Select(static referrer => referrer.Table).Distinct().Select(id => Find(view, id, parent)).OfType<TableDescriptor>()
         .SelectMany(child => child.Spec.ForeignKeys.Where(spec => spec.Link!.Parent == parent.Id)
             .Select(spec => Of(view, spec, child, parent)))

@@ -3,7 +3,7 @@ namespace OrleansGeo.Localities;
 /// <summary>
 /// Enforces foreign keys for the unchecked writes of a transaction, on every path. It first executes the actions, level by level, and then
 /// checks the result, unless the triggers of a statement need a <see cref="KeyQueue"/>. It leaves the checks of deferred keys to
-/// <see cref="CheckDeferredAsync"/>.
+/// <see cref="CheckDeferredAsync"/>. <see cref="RowFollowing"/> first places the rows of the writes, and then those of each action.
 /// <para>
 /// <b>No race leaves an orphan.</b> The commit of a new child requires that its parent exists at the commit timestamp
 /// (<see cref="RequiredParents"/>). That is a read, so a deletion of the parent commits later. The deletion has scanned the span of the
@@ -49,7 +49,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         RequestState scope, TransactionState transaction, (StepWrite Step, RowWrite Given)[] writes, string caller)
     {
         var (before, isMade, triggers) = (transaction.Mark, false, core.BeginTriggers(scope, transaction));
-        var writer = new TriggeredWriter(_steps.Writer, scope, transaction, triggers, caller);
+        var writer = new TriggeredWriter(_steps, scope, transaction, triggers, caller);
         var enforcer = new ForeignKeyEnforcer(core, transactionReads, rowReads) { Triggers = triggers };
         try
         {
@@ -77,6 +77,11 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         if (transaction.Writes.Unchecked.IsEmpty)
         {
             return null;
+        }
+
+        if (await _steps.Following.RunAsync(scope, transaction) is { } misplaced)
+        {
+            return misplaced;
         }
 
         if (isStatement && Triggers is { } triggers && new KeyQueue(core, _steps, scope, transaction, triggers, caller) is var queue
@@ -186,7 +191,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                 var fired = SkipsTriggers || scope.Options.SkipsTriggers || !key.FiresTriggers(parents) ? null
                     : triggers ??= core.BeginTriggers(scope, transaction);
                 near?.IsAbandoned |= fired is not null;
-                if (await ActAsync(scope, transaction, (key, parents), moved, order, caller, near, fired) is { } refused)
+                if ((await ActAsync(scope, transaction, (key, parents), moved, order, caller, near, fired)
+                    ?? await _steps.Following.RunAsync(scope, transaction)) is { } refused)
                 {
                     return refused;
                 }

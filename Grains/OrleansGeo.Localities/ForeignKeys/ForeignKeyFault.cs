@@ -10,6 +10,8 @@ namespace OrleansGeo.Localities;
 /// <param name="Particulars">The end of the message, with the values; or null.</param>
 internal sealed record ForeignKeyFault(GeoError Error, int? Cause = null, string? Particulars = null)
 {
+    public const string LeavesParentCode = "region-follows-parent";
+
     private static readonly RecordFormat<GeoError> s_format = new("the error of a foreign key", StoreCodec.Write, StoreCodec.ReadGeoError);
 
     /// <summary>The error with its values.</summary>
@@ -22,7 +24,8 @@ internal sealed record ForeignKeyFault(GeoError Error, int? Cause = null, string
 
     public static ForeignKeyFault NoParent(ForeignKey key, Datum[] values, int cause) => Violation(
         key,
-        $"insert or update on table \"{key.Child.Spec.Name}\" violates foreign key constraint \"{key.Spec.Name}\"",
+        $"insert or update on table \"{key.Child.Spec.Name}\" "
+        + (key.Spec.IsFollowing ? "has no parent to follow" : $"violates foreign key constraint \"{key.Spec.Name}\""),
         cause,
         $"{Describe(key.Spec.Columns, values)} is not present in table \"{key.Parent.Table.Spec.Name}\"");
 
@@ -32,6 +35,15 @@ internal sealed record ForeignKeyFault(GeoError Error, int? Cause = null, string
         + $"on table \"{key.Child.Spec.Name}\"",
         parent.Cause,
         $"{Describe(key.Spec.ReferencedColumns, parent.Values)} is still referenced");
+
+    /// <summary>Returns the fault of a write that gives a row another region than its parent has.</summary>
+    public static ForeignKeyFault LeavesParent(ForeignKey key, int cause) => new(
+        new GeoError(
+            GeoErrorKind.Unprocessable,
+            LeavesParentCode,
+            $"the rows of \"{key.Child.Spec.Name}\" follow \"{key.Parent.Table.Spec.Name}\", so they cannot get another region; "
+            + "change the region of the parent instead").WithState(SqlStates.GeneratedAlways),
+        cause);
 
     public static ForeignKeyFault TooDeep(int cause) => new(
         new GeoError(
@@ -44,7 +56,8 @@ internal sealed record ForeignKeyFault(GeoError Error, int? Cause = null, string
     /// <summary>Converts an error of the reads and writes that a foreign key needs.</summary>
     public static ForeignKeyFault Of(ForeignKey key, GeoError error, int cause)
     {
-        var subject = $"the foreign key \"{key.Spec.Name}\" of table \"{key.Child.Spec.Name}\"";
+        var subject = (key.Spec.IsFollowing ? "the FOLLOWS clause" : $"the foreign key \"{key.Spec.Name}\"")
+            + $" of table \"{key.Child.Spec.Name}\"";
         return error.Kind switch
         {
             _ when LockErrors.IsUnavailable(error) => new(error),

@@ -176,7 +176,8 @@ internal sealed class KeyQueue(
                 return ForeignKeyFault.Of(key, unread, parent.Cause);
             }
 
-            var fault = await ActAsync(key, parent, actions, children) ?? await EnqueueAsync(depth + 1);
+            var fault = await ActAsync(key, parent, actions, children) ?? await steps.Following.RunAsync(scope, transaction)
+                ?? await EnqueueAsync(depth + 1);
             if (fault is not null)
             {
                 return fault;

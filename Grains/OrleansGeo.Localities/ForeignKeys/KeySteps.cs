@@ -12,6 +12,8 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
 
     public ParentReads Parents { get; } = new(core, transactionReads);
 
+    public RowFollowing Following => field ??= new(core, this);
+
     public static GeoError TooManyRows(TransactionState transaction) =>
         OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", transaction.Limits.RowsMax);
 
@@ -44,7 +46,7 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
     {
         if (triggers is not null)
         {
-            var triggered = new TriggeredWriter(Writer, scope, transaction, triggers, caller);
+            var triggered = new TriggeredWriter(this, scope, transaction, triggers, caller);
             return await triggered.ActAsync(loss.Key, loss.Parents, [.. actions.InOrder()]);
         }
 

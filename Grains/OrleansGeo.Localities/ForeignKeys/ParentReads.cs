@@ -1,43 +1,5 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>The parent that a written row names. Pure.</summary>
-/// <param name="Key">The foreign key.</param>
-/// <param name="Values">The values of its columns.</param>
-/// <param name="Cause">The position of the caller's write that has led to it.</param>
-internal sealed record WantedParent(ForeignKey Key, Datum[] Values, int Cause)
-{
-    /// <summary>The stored keys of which one must have a value.</summary>
-    public ImmutableArray<Key> Places { get; } = Key.Parent.PlacesOf(Values);
-
-    /// <summary>Returns the parents of the rows that name new ones, each once; null if the record of a table is outdated.</summary>
-    /// <param name="view">The catalog.</param>
-    /// <param name="effects">The writes.</param>
-    /// <param name="deferred">The modes of the keys, whose deferred ones are left out; null if none is deferred.</param>
-    public static List<WantedParent>? Of(SystemView view, List<RowEffect> effects, DeferredChecks? deferred)
-    {
-        var (latest, wanted) = (new Dictionary<Key, Datum[]?>(), new List<WantedParent>());
-        effects.ForEach(effect => latest[effect.Row.Name] = effect.After);
-        foreach (var rows in effects.Where(static effect => effect.After is not null).GroupBy(static effect => effect.Row.Table.Id))
-        {
-            var table = rows.First().Row.Table;
-            foreach (var spec in table.Spec.ForeignKeys.Where(one => deferred?.DefersChildren(table, one) != true))
-            {
-                if (ForeignKey.Of(view, table, spec) is not { } key)
-                {
-                    return null;
-                }
-
-                wanted.AddRange(rows.Where(row => row.HasNew(key.Columns))
-                    .Select(row => (Values: key.ParentOf(latest[row.Row.Name]), row.Cause))
-                    .Where(static row => row.Values is not null).DistinctBy(static row => RowReferences.NameOf(row.Values))
-                    .Select(row => new WantedParent(key, row.Values!, row.Cause)));
-            }
-        }
-
-        return wanted;
-    }
-}
-
 /// <summary>
 /// Finds the parents of new children, and adds them to the <see cref="RequiredParents"/> of their transaction. It reads their newest
 /// versions, and these reads are not the transaction's own. So a change of a parent neither moves its timestamp nor fails its commit.
@@ -53,8 +15,41 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     public static bool IsWritten(TransactionState transaction, ImmutableArray<Key> places) =>
         places.Any(place => transaction.Writes.Find(place) is { Value: not null });
 
+    /// <summary>Returns the stored key at which a transaction has written or found a parent; null if there is none.</summary>
+    public static Key? PlaceOf(TransactionState transaction, WantedParent parent)
+    {
+        foreach (var place in parent.Places)
+        {
+            if (transaction.Writes.Find(place) is { } written ? written.Value is not null : transaction.Parents.Contains(place))
+            {
+                return place;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Returns null if all parents exist.</summary>
-    public async Task<ForeignKeyFault?> RequireAsync(RequestState scope, TransactionState transaction, List<WantedParent> wanted)
+    public Task<ForeignKeyFault?> RequireAsync(RequestState scope, TransactionState transaction, List<WantedParent> wanted) =>
+        FindAsync(scope, transaction, wanted, async missing =>
+        {
+            ForeignKeyFault? fault = null;
+            for (var i = 0; i < missing.Length && fault is null; i++)
+            {
+                var (key, values, cause) = missing[i];
+                fault = await ConfirmMissingAsync(scope, transaction, [missing[i]])
+                    ?? (IsKnown(transaction, missing[i]) ? null : ForeignKeyFault.NoParent(key, values, cause));
+            }
+
+            return fault;
+        });
+
+    /// <summary>Finds the parents for <see cref="PlaceOf"/>. The commit checks that those that are missing still are.</summary>
+    public Task<ForeignKeyFault?> LocateAsync(RequestState scope, TransactionState transaction, List<WantedParent> wanted) =>
+        FindAsync(scope, transaction, wanted, missing => ConfirmMissingAsync(scope, transaction, missing));
+
+    private async Task<ForeignKeyFault?> FindAsync(
+        RequestState scope, TransactionState transaction, List<WantedParent> wanted, Func<WantedParent[], Task<ForeignKeyFault?>> onMissing)
     {
         foreach (var key in wanted.Select(static parent => parent.Key).Distinct())
         {
@@ -74,12 +69,9 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
                 return ForeignKeyFault.Of(parents[0].Key, unread, parents[0].Cause);
             }
 
-            foreach (var parent in parents.Where(parent => !IsKnown(transaction, parent)))
+            if (Array.FindAll(parents, parent => !IsKnown(transaction, parent)) is [_, ..] missing && await onMissing(missing) is { } fault)
             {
-                if (await ConfirmMissingAsync(scope, transaction, parent) is { } fault)
-                {
-                    return fault;
-                }
+                return fault;
             }
         }
 
@@ -90,11 +82,9 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     private static IEnumerable<Key> StoredPlacesOf(TransactionState transaction, WantedParent parent) =>
         parent.Places.Where(place => !transaction.Writes.ContainsKey(place));
 
-    private static bool IsKnown(TransactionState transaction, WantedParent parent) =>
-        IsWritten(transaction, parent.Places) || StoredPlacesOf(transaction, parent).Any(transaction.Parents.Contains);
+    private static bool IsKnown(TransactionState transaction, WantedParent parent) => PlaceOf(transaction, parent) is not null;
 
-    private bool IsNear(WantedParent parent, Key place) =>
-        parent.Places.Length == 1 || parent.Key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span)) == core.Host.Self.Region;
+    private bool IsNear(WantedParent parent, Key place) => parent.Places.Length == 1 || parent.RegionOf(place) == core.Host.Self.Region;
 
     private async Task<GeoError?> ReadAsync(RequestState scope, TransactionState transaction, WantedParent[] parents, bool isNear)
     {
@@ -170,34 +160,42 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         return WriteTurn.RepeatAsync(core, holder, scope, () => new ParentLocks(core, holder).ShareAsync(scope, keys, at));
     }
 
-    // The parent may have moved between the reads. So all its places are read at one timestamp, that of the transaction.
-    private async Task<ForeignKeyFault?> ConfirmMissingAsync(RequestState scope, TransactionState transaction, WantedParent parent)
+    // A parent may have moved between the reads. So all its places are read at one timestamp, that of the transaction.
+    private async Task<ForeignKeyFault?> ConfirmMissingAsync(RequestState scope, TransactionState transaction, WantedParent[] parents)
     {
         // A deletion for which the statement has waited is above its timestamp.
         if (transaction.Locks is not null && _latest > transaction.ReadAt
             && await _reads.MoveTimestampAsync(scope, transaction, _latest) is { } outdated)
         {
-            return ForeignKeyFault.Of(parent.Key, outdated, parent.Cause);
+            return ForeignKeyFault.Of(parents[0].Key, outdated, parents[0].Cause);
         }
 
-        var name = (parent.Key.Parent.Table.Spec.Name, parent.Values.ToImmutableArray());
-        Key[] places = [.. StoredPlacesOf(transaction, parent)];
-        var unread = Array.FindAll(places, place => !transaction.Reads.Rows.ContainsKey(place));
-        var (found, error) = await _reads.ReadAsync(scope, transaction, places.ToDictionary(static place => place, _ => name));
+        var names = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
+        foreach (var parent in parents)
+        {
+            foreach (var place in StoredPlacesOf(transaction, parent))
+            {
+                names[place] = (parent.Key.Parent.Table.Spec.Name, [.. parent.Values]);
+            }
+        }
+
+        var unread = names.Keys.Where(place => !transaction.Reads.Rows.ContainsKey(place)).ToHashSet();
+        var (found, error) = await _reads.ReadAsync(scope, transaction, names);
         if (found is null)
         {
-            return ForeignKeyFault.Of(parent.Key, error!, parent.Cause);
+            return ForeignKeyFault.Of(parents[0].Key, error!, parents[0].Cause);
         }
 
-        if (places.Select(place => found[place]).FirstOrDefault(static row => row.Value is not null) is not { } seen)
+        foreach (var places in parents.Select(parent => StoredPlacesOf(transaction, parent).ToArray()))
         {
-            return ForeignKeyFault.NoParent(parent.Key, parent.Values, parent.Cause);
-        }
-
-        transaction.Parents.Add(seen.Key, seen.Version, seen.Version);
-        if (transaction.Reads.Statement is { ForgetsQueries: true } statement)
-        {
-            Array.ForEach(unread, statement.NoteUnused);
+            if (places.Select(place => found[place]).FirstOrDefault(static row => row.Value is not null) is { } seen)
+            {
+                transaction.Parents.Add(seen.Key, seen.Version, seen.Version);
+                if (transaction.Reads.Statement is { ForgetsQueries: true } statement)
+                {
+                    Array.ForEach(Array.FindAll(places, unread.Contains), statement.NoteUnused);
+                }
+            }
         }
 
         return null;

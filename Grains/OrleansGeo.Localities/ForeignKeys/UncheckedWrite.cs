@@ -7,6 +7,12 @@ namespace OrleansGeo.Localities;
 /// <param name="Replaces">See <see cref="StepWrite.Replaces"/>.</param>
 internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cause, Key? Replaces = null)
 {
+    /// <summary>True if the row has a new random key, which no stored row can name.</summary>
+    public bool HasRandomKey { get; init; }
+
+    /// <summary>True if the write has given a region to a row that it has not inserted.</summary>
+    public bool NamesRegion { get; init; }
+
     /// <summary>Returns the write of a row that had a stored value, or none.</summary>
     public static UncheckedWrite Of(RowLocations row, FoundValue? before, int cause) =>
         new(row, before is null ? null : RowLayout.Of(row.Table).References.Decode(row.Key, before.Key, before.Value!), cause);
@@ -25,7 +31,12 @@ internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cau
             if (!RowLayout.Of(write.Row.Table).References.IsEmpty)
             {
                 var old = RowBefore(write.Row, before, found);
-                var one = Of(write.Row, old, write.Cause ?? write.Position ?? position) with { Replaces = write.Replaces };
+                var one = Of(write.Row.Anywhere(), old, write.Cause ?? write.Position ?? position) with
+                {
+                    Replaces = write.Replaces,
+                    HasRandomKey = write.HasRandomKey,
+                    NamesRegion = write is { Regional.Home: not null, Write.Kind: not WriteKind.Insert },
+                };
                 transaction.Writes = transaction.Writes.With(transaction.Writes.Unchecked.Add(one));
             }
         }

@@ -94,7 +94,7 @@ internal sealed class IndexChanges
 
             if (oldEntry is { } given && (newEntry is null || given.Key != newEntry.Value.Key))
             {
-                RemoveEntry(layout, row, given);
+                RemoveEntry(NameOf(layout, index, given.Key), row, given);
             }
             else if (isReady && oldEntry is { } same && same.Value.AsSpan().SequenceEqual(newEntry!.Value.Value))
             {
@@ -121,7 +121,7 @@ internal sealed class IndexChanges
 
             yield return check;
             var regions = RowLayout.Of(check.Table).Regions;
-            if (check.Index.IsUniqueInPartition || regions is null || PlantedBug.Is(BugUniqueNearby))
+            if (check.Index.IsUniqueInPartition || check.Index.IsUniqueInTenant || regions is null || PlantedBug.Is(BugUniqueNearby))
             {
                 continue;
             }
@@ -133,14 +133,14 @@ internal sealed class IndexChanges
         }
     }
 
-    private void RemoveEntry(RowLayout layout, (TableDescriptor Table, ImmutableArray<Datum> Key) row, IndexEntry entry)
+    private void RemoveEntry(Key name, (TableDescriptor Table, ImmutableArray<Datum> Key) row, IndexEntry entry)
     {
         if (PlantedBug.Is(BugEntryStays))
         {
             return;
         }
 
-        _removedNames.Add(NameOf(layout, entry.Key));
+        _removedNames.Add(name);
         _writes.TryAdd(entry.Key, new(row.Table, row.Key, null));
     }
 
@@ -155,7 +155,7 @@ internal sealed class IndexChanges
             return;
         }
 
-        var name = NameOf(layout, entry.Key);
+        var name = NameOf(layout, check.Index, entry.Key);
         if (!_addedNames.Add(name))
         {
             Refusal ??= new(check.Position, RefusalReason.NotUnique, HlcTimestamp.Zero) { Index = check.Index.State.Id };
@@ -164,5 +164,7 @@ internal sealed class IndexChanges
         _uniquenessChecks.Add((name, check));
     }
 
-    private static Key NameOf(RowLayout layout, Key entry) => layout.Regions?.NameOf(entry) ?? entry;
+    // A value of a tenant was checked in one region only. So a row that gives it up there says nothing about another region.
+    private static Key NameOf(RowLayout layout, RowIndex index, Key entry) =>
+        index.IsUniqueInTenant && !PlantedBug.Is(TenantKeys.BugChecksFirstRegion) ? entry : layout.Regions?.NameOf(entry) ?? entry;
 }

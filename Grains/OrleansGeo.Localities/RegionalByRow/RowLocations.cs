@@ -9,7 +9,7 @@ internal sealed record RowLocations(TableDescriptor Table, ImmutableArray<Datum>
     public ImmutableArray<Datum> Key { get; init; } = RowLayout.Of(Table).AsStored(Key);
 
     /// <summary>Every stored key that it may have, one for each partition; a single one if its region follows from its key.</summary>
-    public ImmutableArray<Key> Places { get; } = PlacesOf(Table, Key, Name);
+    public ImmutableArray<Key> Places { get; private init; } = PlacesOf(Table, Key, Name);
 
     /// <summary>Its region does not follow from its key.</summary>
     public bool HasSeveralPlaces => Places.Length > 1;
@@ -27,6 +27,12 @@ internal sealed record RowLocations(TableDescriptor Table, ImmutableArray<Datum>
             ? key
             : null;
     }
+
+    /// <summary>Returns the same row for a caller that needs only its place in one region.</summary>
+    public RowLocations OnlyIn(string region) => this with { Places = In(region) is { } place ? [place] : [] };
+
+    /// <summary>Undoes <see cref="OnlyIn"/>.</summary>
+    public RowLocations Anywhere() => Places.Length == Table.Partitions.Length ? this : new(Table, Key, Name);
 
     /// <summary>Returns the row if it is among rows that were read; null when it is not.</summary>
     public FoundValue? FoundIn(IReadOnlyDictionary<Key, FoundValue> found)

@@ -70,6 +70,8 @@ internal sealed class GatewayServices
 
     public RequestHomes Homes { get; }
 
+    public ParentHints ParentHints => field ??= new(this);
+
     public RequestForwarder Forwarder { get; }
 
     public Sequences Sequences { get; }

@@ -77,6 +77,7 @@ internal sealed class RowIndex
         // If the values determine the partition of the row, or the row itself, they have to be compared only there.
         IsUniqueInPartition = layout.Regions is not { } regions || _restOfKey.Length == 0
             || (regions.FollowsFrom(exact) && !regions.Partitions.Any(layout.Table.SharesRegion));
+        IsUniqueInTenant = !spec.NullsNotDistinct && TenantKeys.AreInOneRegion(layout.Table, exact);
     }
 
     /// <summary>The definition of the index.</summary>
@@ -99,6 +100,9 @@ internal sealed class RowIndex
 
     /// <summary>True when values that are unique in each partition are unique in the whole table.</summary>
     public bool IsUniqueInPartition { get; }
+
+    /// <summary>True if the same holds for rows that are with their parents. A row that moves there must be checked again.</summary>
+    public bool IsUniqueInTenant { get; }
 
     /// <summary>The position of the column of each value that the key of every entry has; -1 for a derived value.</summary>
     public int[] KeyPositions => [.. _columns.Select((position, i) => _isDerived[i] ? -1 : position), .. Spec.Unique ? [] : _restOfKey];

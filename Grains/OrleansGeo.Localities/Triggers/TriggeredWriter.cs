@@ -4,13 +4,12 @@ namespace OrleansGeo.Localities;
 /// Applies writes that do not come from a plan of SQL, one after the other, each after its BEFORE triggers. The caller then enforces the
 /// foreign keys, and fires the AFTER triggers. It must undo the writes after a fault.
 /// </summary>
-/// <param name="writer">Applies a write.</param>
+/// <param name="keys">Applies and places a write.</param>
 /// <param name="scope">The state of the request.</param>
 /// <param name="transaction">The transaction.</param>
 /// <param name="triggers">Fires the triggers.</param>
 /// <param name="caller">The region of new rows that name none.</param>
-internal sealed class TriggeredWriter(
-    OpenWriter writer, RequestState scope, TransactionState transaction, ITriggerRun triggers, string caller)
+internal sealed class TriggeredWriter(KeySteps keys, RequestState scope, TransactionState transaction, ITriggerRun triggers, string caller)
 {
     /// <summary>Test builds only: a request that fires triggers leaves no record, so its repetition fires them again.</summary>
     public const string BugFiresTwice = "triggers.fire-twice";
@@ -28,7 +27,7 @@ internal sealed class TriggeredWriter(
         foreach (var (position, (step, given)) in writes.Index())
         {
             var before = transaction.Writes;
-            var (stored, error) = await writer.SeeAsync(scope, transaction, step.Row);
+            var (stored, error) = await keys.Writer.SeeAsync(scope, transaction, step.Row);
             changes.Add(ChangeOf(step.Row.Table, given, exists: stored is not null));
             if ((TriggerErrors.FaultOf(error ?? await triggers.BeginAsync(changes[^1]), position)
                 ?? await WriteAsync(changes[^1], [step], stored, before, position)) is { } fault)
@@ -59,7 +58,7 @@ internal sealed class TriggeredWriter(
             StepWrite[] steps = [step, .. inserts[step.Row.Name]];
             var kind = steps[^1].Write.Kind == WriteKind.Delete ? TriggerEvent.Delete : TriggerEvent.Update;
             var change = changes.Find(one => one.Kind == kind)!;
-            var (stored, error) = await writer.SeeAsync(scope, transaction, step.Row);
+            var (stored, error) = await keys.Writer.SeeAsync(scope, transaction, step.Row);
             if ((TriggerErrors.FaultOf(error, step.Cause!.Value) ?? await WriteAsync(change, steps, stored, before, step.Cause.Value))
                 is { } fault)
             {
@@ -148,7 +147,7 @@ internal sealed class TriggeredWriter(
         WriteFault? fault;
         if (error is null)
         {
-            fault = await writer.WriteAsync(scope, transaction, steps, caller);
+            fault = await keys.Writer.WriteAsync(scope, transaction, steps, caller);
         }
         else
         {
@@ -159,6 +158,12 @@ internal sealed class TriggeredWriter(
         {
             return fault.Refusal is { } refusal ? new(RowWrites.Refusal(change.Table, refusal), cause)
                 : TriggerErrors.FaultOf(fault.Error, cause);
+        }
+
+        // AFTER triggers must see the final region. The parent may still come with a later write.
+        if (await keys.Following.PlaceEarlyAsync(scope, transaction) is { } unplaced)
+        {
+            return unplaced.Cause is null ? unplaced : unplaced with { Cause = cause };
         }
 
         _unchecked = _unchecked.AddRange(transaction.Writes.Unchecked.Select(one => one with { Cause = cause }));

@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>An index entry on which some writes depend.</summary>
@@ -197,9 +199,16 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
 
         // In a transaction that SQL has not begun, every write of SQL comes from a trigger.
         var isIndirect = step.Cause is not null || (step.Position is not null && !transaction.NamesWriters);
+        var keepsStamp = step.FollowsParent && own is not { KeepsStamp: false };
+        if (keepsStamp)
+        {
+            after = RowStamp.Add(after, RowStamp.Find(here!.Value) is not 0 and var stamp ? stamp : RowVersion.Of(version));
+        }
+
         var written = new WrittenRow(row.Table, row.Key, after, own?.Order ?? all.NextOrder)
         {
             IsCascaded = isIndirect && own is not { IsCascaded: false },
+            KeepsStamp = keepsStamp,
         };
         var target = after is null ? place : step.RegionPlace(after) ?? place;
         all = all.With(target, written);

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The version of a row for SQL, if its transaction has shown that version before the commit. It is stored as a last column that no table
-/// has, and every later write drops it. Pure.
+/// The version of a row for SQL, if its transaction has shown that version before the commit, or if the row has moved with its parent. It
+/// is stored as a last column that no table has, and every later write drops it. Pure.
 /// </summary>
 internal static class RowStamp
 {

@@ -51,7 +51,7 @@ internal static class CatalogRules
     public static GeoError? Check(TableSpec spec, DatabaseSpec database, out TableSpec normal)
     {
         var badName = ReferenceEquals(spec, AdvisoryTable.Spec) ? null : CheckTableName(spec.Name);
-        normal = spec = LocalityRules.WithRegionColumn(spec);
+        normal = spec = FollowingKeys.ToStored(LocalityRules.WithRegionColumn(spec));
         var columns = spec.Columns;
         if ((badName ?? CheckColumns(ref columns, "columns") ?? CheckPrimaryKey(spec)) is { } error)
         {

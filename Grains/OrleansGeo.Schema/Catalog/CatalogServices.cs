@@ -11,7 +11,7 @@ internal sealed class CatalogServices
     {
         (_core, Reader, Commit, Fences) = (core, reader, new(core), new(core));
         Changes = new(core, Commit, Fences);
-        Placement = new(core, reader, Commit);
+        Placement = new(core, reader, Commit, Fences);
         Alterations = new(core, reader, Commit, Fences);
         core.Advisory.CreateTable = (scope, database) => Changes.CreateTableAsync(scope, database, AdvisoryTable.Spec);
         AddQueries(handlers);

@@ -361,7 +361,7 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
             return error;
         }
 
-        var children = ForeignKey.To(View, table).Select(static key => HeldTables.WithoutHold(key.Child))
+        var children = ForeignKey.AllTo(View, table).Select(static key => HeldTables.WithoutHold(key.Child))
             .Where(child => child.Id != table.Id).DistinctBy(static child => child.Id)
             .Select(child => TableSuccession.Relinked(IndexSteps.Newer(child), table.Id, work.Table.Id));
         TableDescriptor[] changed = [work.Table, DroppedTables.Kept(table), .. children];

@@ -1,3 +1,4 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Schema.Drafts;
@@ -124,6 +125,11 @@ internal sealed class DraftValidations(
             return fault is null ? DraftServices.Unfinished(scope, Unread) : DraftServices.Violation(fault.SqlState, fault.Description);
         }
 
+        if (work.Constraint.Following is { } key && await TestRegionsAsync(scope, key, rows, pin) is { } misplaced)
+        {
+            return misplaced;
+        }
+
         if (!work.Constraint.RewritesValues)
         {
             return null;
@@ -136,6 +142,19 @@ internal sealed class DraftValidations(
         }
 
         return await RewriteAsync(scope.Fork(), draft.Usable(work.Table), outdated);
+    }
+
+    // No rollback could undo the moves quickly, so only an operation makes them.
+    private async Task<GeoError?> TestRegionsAsync(
+        RequestState scope, ForeignKey key, IReadOnlyList<FoundValue> rows, FixedReadTimestamp pin)
+    {
+        var (moves, unread) = await services.Tests.FindMisplacedAsync(scope, key, rows, pin, draft.Transaction.Writes);
+        return unread is not null ? DraftServices.Unfinished(scope, Unread)
+            : moves.Count == 0 ? null
+            : DraftServices.Violation(
+                SqlStates.ActiveTransaction,
+                $"rows of {key.Child.Spec.Name} would have to move to their parents in {key.Spec.ReferencedTable}; "
+                + "set its locality with FOLLOWS outside of a transaction, after all other changes");
     }
 
     // The transaction writes the values again, which gives them the form of their present type.

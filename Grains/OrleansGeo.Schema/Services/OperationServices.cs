@@ -29,7 +29,7 @@ internal sealed class OperationServices
         [
             new IndexJob(core, fences, backfill, new(core, rows.Reads, rows.FixedReads)),
             new EntryRemovalJob(core, fences, backfill),
-            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, tests, new(store))),
+            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, tests, store)),
             .. Backups.Jobs,
             deletion,
         ];
@@ -55,11 +55,14 @@ internal sealed class OperationServices
         var (indexes, leftBehind) = (new IndexRequests(core, reader, commit), new LeftBehindQuery(core, _operations));
         handlers.Add("change-database", (RequestState scope, ChangeDatabase request) => MoveAsync(
             scope, request.Database, catalog.Placement.ChangeDatabaseAsync(scope, request.Database, request.Change)));
-        handlers.Add("move-table", (RequestState scope, MoveTable request) => MoveAsync(
-            scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move)));
+        var validations = new ValidationRequests(core, reader, commit, fences);
+        handlers.Add("move-table", (RequestState scope, MoveTable request) =>
+            request.Move.Locality is TableLocality.RegionalByRow { Follows: not null }
+                ? _operations.AnswerAsync(scope, validations.FollowAsync(scope, request.Table, request.Move))
+                : MoveAsync(scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move)));
         handlers.Add("work-on-index", (RequestState scope, WorkOnIndex request) =>
             _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, RequestedSpecs.Of(request.Work, scope.Options))));
-        AddValidations(new(core, reader, commit, fences), handlers);
+        AddValidations(validations, handlers);
         handlers.Add("delete-rows", (RequestState scope, DeleteRows request) =>
             _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows)));
         handlers.AddListing("list-operations", core, (ListOperations _) => _operations.List(BackupVerification.BackupOf));

@@ -59,6 +59,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     {
         SequenceCall sequence => new SequenceRunner(sequence),
         UnchangedRow row => new UnchangedRowRunner(row.Table),
+        ParentRegion region => new ParentRegionRunner(region.Table),
         FoldCall fold => run.Track(new FoldRunner(fold, CompileIn(fold.Fold, fold.Fold.Step), CompileIn(fold.Fold, fold.Fold.Final))),
         _ => new GatewayRunner(call, call.HasEffects ? null : run.Track(new RecentOutcomes())),
     };

@@ -134,6 +134,9 @@ internal sealed record SqlTable(
     /// <summary>The kinds of its enabled triggers. The host of a statement knows the rest.</summary>
     public ImmutableArray<(TriggerEvent Event, bool IsBefore, bool IsForRows)> Triggers { get; init; } = [];
 
+    /// <summary>Null unless its rows follow a parent: the position of the region column, and those that name the parent.</summary>
+    public (int Region, ImmutableArray<int> Columns)? Following { get; init; }
+
     /// <summary>The names of the tables that have a foreign key to this one.</summary>
     public ImmutableArray<string> ReferencedBy { get; init; } = [];
 

@@ -98,6 +98,7 @@ internal sealed class ExpressionPrinter
         TriggerCall call => call.IsBefore ? "before_triggers()" : "after_triggers()",
         RoutineCall call => Print(call.Target.Routine.Syntax.Name, call.Arguments),
         UnchangedRow row => Print("is_unchanged", row.Arguments),
+        ParentRegion region => Print("region_of_parent", region.Arguments),
         FoldCall call => Print(call.Aggregate.Syntax.Name, [call.Arguments[0]]),
         GatewayCall call => Print(call.Function.Name, call.Arguments),
         SequenceCall { Field: SequenceField.Lastval } => "lastval()",

@@ -85,6 +85,22 @@ internal sealed record UnchangedRow(SqlTable Table, ImmutableArray<Expression> A
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => throw SqlException.Unsupported("ON CONFLICT in this place");
 }
 
+/// <summary>Returns the region of a written row of a table with <see cref="SqlTable.Following"/>.</summary>
+/// <param name="Arguments">
+/// The region for a row without a parent, and the values that name the parent. For an update, the former values follow; if they are the
+/// same, the parent is not read.
+/// </param>
+internal sealed record ParentRegion(SqlTable Table, ImmutableArray<Expression> Arguments) : WaitingCall(Arguments, Arguments[0].Type)
+{
+    public override bool HasEffects => false;
+
+    public bool Equals(ParentRegion? other) => Table.Name == other?.Table.Name && HasSameChildren(other);
+
+    public override int GetHashCode() => HashOfChildren();
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => throw SqlException.Unsupported("FOLLOWS in this place");
+}
+
 /// <summary>The DO UPDATE of ON CONFLICT.</summary>
 /// <param name="Condition">True if there is a stored row, and it passes WHERE.</param>
 /// <param name="IsUpdated">The last column of the node. It tells if the row was updated, and not inserted.</param>

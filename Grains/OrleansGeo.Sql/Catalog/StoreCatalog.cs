@@ -163,6 +163,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             HasChecks = !table.Spec.Checks.IsEmpty,
             CallingChecks = layout.HasCallingRules ? CallingChecksOf(layout) : null,
             Triggers = StoredTriggers.KindsOf(table),
+            Following = layout.References.Following is not { } following ? null
+                : (layout.Regions!.Position, [.. RowReferences.PositionsOf(table, following.Link!.ColumnIds)]),
             ReferencedBy = [.. ForeignKey.To(view, table).Select(static key => key.Child.Spec.Name).Distinct()],
         };
     }

@@ -11,7 +11,7 @@ internal static class TablePrinter
     /// <param name="omitsPublic">True to name the tables of public without their schema.</param>
     public static string Print(TableDescriptor table, bool omitsPublic = true)
     {
-        var spec = table.Spec;
+        var spec = FollowingKeys.ToShown(table.Spec);
         string[] parts =
         [
             .. spec.Columns.Select(column => ColumnOf(column, spec)),
@@ -21,25 +21,28 @@ internal static class TablePrinter
             .. spec.ForeignKeys.Where(static key => !key.IsTentative)
                 .Select(key => NameOf(key.Name) + ForeignKeyOf(key, TableOf(key.ReferencedTable, omitsPublic))),
         ];
-        return $"CREATE TABLE {TableOf(spec.Name, omitsPublic)} (\n    {string.Join(",\n    ", parts)}\n) {ClausesOf(spec)}";
+        return $"CREATE TABLE {TableOf(spec.Name, omitsPublic)} (\n    {string.Join(",\n    ", parts)}\n) {ClausesOf(spec, omitsPublic)}";
     }
 
     /// <summary>Returns the clauses after the columns.</summary>
-    public static string ClausesOf(TableSpec spec)
+    public static string ClausesOf(TableSpec spec, bool omitsPublic = true)
     {
         var parameters = string.Join(", ", ParametersOf(spec).Where(static one => one.Value is not (null or ""))
             .Select(static one => $"{one.Name} = {Identifiers.QuoteText(one.Value!)}"));
         return (parameters.Length == 0 ? "" : $"WITH ({parameters}) ")
-            + $"LOCALITY {LocalityOf(spec.Locality)}"
+            + $"LOCALITY {LocalityOf(spec.Locality, omitsPublic)}"
             + (spec.Survive is { } goal ? $" SURVIVE {(goal == SurvivalGoal.Region ? "REGION" : "ZONE")} FAILURE" : "");
     }
 
-    public static string LocalityOf(TableLocality locality) => locality switch
+    public static string LocalityOf(TableLocality locality, bool omitsPublic = true) => locality switch
     {
         TableLocality.Regional { Region: var region } => $"REGIONAL BY TABLE IN {(region is null ? "PRIMARY REGION" : Name(region))}",
-        TableLocality.RegionalByRow byRow => $"REGIONAL BY ROW AS {Name(byRow.Column)}",
+        TableLocality.RegionalByRow byRow => $"REGIONAL BY ROW AS {Name(byRow.Column)}"
+            + (byRow.Follows is { } parent ? $" {FollowsOf(parent.Columns, TableOf(parent.Table, omitsPublic))}" : ""),
         _ => "GLOBAL",
     };
+
+    public static string FollowsOf(ImmutableArray<string> columns, string parent) => $"FOLLOWS {parent} {ListOf(columns)}";
 
     /// <summary>Returns the condition of a case that has tests.</summary>
     public static string ConditionOf(RegionCase one, TableSpec table) => string.Join(" AND ", one.When.Select(test =>

@@ -31,6 +31,11 @@ internal sealed class Snapshot(
     public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) =>
         isOnlyCall && bound is ReadBound.StrongRead && table.Spec.Locality is not TableLocality.RegionalByRow;
 
+    /// <summary>A transaction asks only the ranges that it reads, so a strong request begins again in one.</summary>
+    public bool FindsRegions => !MayAskAllRanges && bound is ReadBound.StrongRead;
+
+    public Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) => throw new TimestampNeededException();
+
     /// <summary>True if this region can serve all rows of a table. Call it on the gateway's thread.</summary>
     public bool IsNear(TableDescriptor table) =>
         table.Spec.Locality is not TableLocality.RegionalByRow && core.Homes.OfTables([table]) is null;

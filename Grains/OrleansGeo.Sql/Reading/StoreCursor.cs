@@ -44,17 +44,18 @@ internal sealed class StoreCursor : IRowCursor
     /// <param name="thread">The thread of the query.</param>
     /// <param name="reads">Executes the calls.</param>
     /// <param name="context">The context of the statement.</param>
-    public StoreCursor(TableRead read, bool isOnly, QueryThread thread, IStoreReads reads, EvaluationContext context)
+    /// <param name="region">The only region to read in a table that is regional by row; null for all.</param>
+    public StoreCursor(TableRead read, bool isOnly, QueryThread thread, IStoreReads reads, EvaluationContext context, string? region = null)
     {
         (_table, _thread, _reads, _context) = (StoreCatalog.InfoOf(read.Table), thread, reads, context);
         _columns = [.. read.Columns.Select(column => column >= read.Table.Columns.Length ? default((string, StoredType)?)
             : (_table.Spec.Columns[column].Name, RowLayout.Of(_table).Types[column]))];
         _versionSlot = read.Columns.IndexOf(read.Table.RowVersion);
-        var scans = new StoreScans(read).All();
+        var scans = new StoreScans(read, region).All();
         var limit = Math.Clamp(read.LimitHint ?? (BatchRows / Math.Clamp(scans.Count, 1, ScansMax)), 1, BatchRows);
         _scans = scans.ConvertAll(one => (one.Span, one.Scan with { Limit = limit }));
 
-        _areKeys = IsReadByKeys(_table)
+        _areKeys = region is null && IsReadByKeys(_table)
             && scans.TrueForAll(one => one.Scan.Index is null && one.Scan.Prefix.Length == _table.Spec.PrimaryKey.Length);
         _atOnce = _areKeys ? FirstKeys : FirstScans;
         _isOnlyCall = isOnly && scans.Count <= (_areKeys ? FirstKeys : 1);
@@ -72,7 +73,7 @@ internal sealed class StoreCursor : IRowCursor
 
     /// <summary>Returns the xmin of a row. Only the writes of the running transaction have no timestamp yet.</summary>
     public static SqlValue VersionOf(HlcTimestamp version, uint stamp, EvaluationContext context) =>
-        SqlValue.Int64(version == HlcTimestamp.Zero ? context.OwnRowVersion!.Show() : stamp != 0 ? stamp : RowVersion.Of(version));
+        SqlValue.Int64(stamp != 0 ? stamp : version == HlcTimestamp.Zero ? context.OwnRowVersion!.Show() : RowVersion.Of(version));
 
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {

@@ -19,7 +19,7 @@ internal sealed class StoreScans
     private readonly ImmutableArray<SqlIndexColumn> _columns;
     private readonly ScanRequest _pattern;
 
-    public StoreScans(TableRead read)
+    public StoreScans(TableRead read, string? region = null)
     {
         (_read, _table) = (read, StoreCatalog.InfoOf(read.Table));
         _columns = read.Table.KeyOf(read.Index);
@@ -29,6 +29,7 @@ internal sealed class StoreScans
             Index = StoreCatalog.NameOf(read.Index),
             KnowsIndex = true,
             Columns = ColumnsToRead(),
+            Region = region,
         };
     }
 

@@ -111,6 +111,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     IRowCursor IRowSource.Open(TableRead read)
     {
         var calls = _transaction?.ReadsOf(read) ?? reads;
+        if (TenantCursor.ParentsOf(read, calls) is { } parents)
+        {
+            return new TenantCursor(read, parents, IsOnlyRead, _thread, calls, _context) { Near = run.Core.Host.Self.Region };
+        }
+
         return (IRowCursor?)KeyCursor.TryOpen(read, IsOnlyRead, _thread, calls, _context)
             ?? (IRowCursor?)ManyKeysCursor.TryOpen(read, IsOnlyRead, _thread, calls, _context)
             ?? new StoreCursor(

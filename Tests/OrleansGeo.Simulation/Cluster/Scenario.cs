@@ -194,13 +194,18 @@ internal sealed class Scenario
         "calls", "functions need more than their statements show, while ranges and nodes change", SwarmFeatures.DrawCalls,
         [.. new RestartedCalls().Events]);
 
+    /// <summary>Rows that follow their parents between regions, beside the features that disturb ranges and nodes.</summary>
+    public static Scenario Tenants { get; } = OfTables(
+        "tenants", "tenants move between regions, while ranges and nodes change", SwarmFeatures.DrawTenants,
+        [.. new MovingTenants().Events]);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads, Upserts, Calls,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads, Upserts, Calls, Tenants,
     ];
 
     /// <summary>Its name on the command line.</summary>

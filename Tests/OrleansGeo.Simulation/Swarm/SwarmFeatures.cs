@@ -24,7 +24,7 @@ internal static class SwarmFeatures
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new CrossedWaits(), new DatabaseSettings(),
         new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
-        new SortedFiles(), new PartialImports(), new RestartedCalls(), new LateUpgrade(), new Settling(),
+        new SortedFiles(), new PartialImports(), new RestartedCalls(), new MovingTenants(), new LateUpgrade(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature that all seeds can draw was drawn, and did its work.</summary>
@@ -71,6 +71,18 @@ internal static class SwarmFeatures
         _ => 0,
     });
 
+    /// <summary>The options of a seed with <see cref="MovingTenants"/>, beside features that disturb ranges and nodes.</summary>
+    public static SimRunOptions DrawTenants(ulong seed) => Draw(
+        seed,
+        static feature => feature switch
+        {
+            MovingTenants => 1,
+            RangeChanges or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DividedTransactions
+                or LostCleanups or Settling => feature.Chance,
+            _ => 0,
+        },
+        needsRegions: true);
+
     /// <summary>Lists what a seed drew; null for a run of another scenario.</summary>
     public static string? Describe(SimRunOptions options) => options.Features.IsEmpty ? null
         : $"features: {string.Join(", ", options.Features.Select(static feature => feature.Name))}\n"
@@ -78,9 +90,10 @@ internal static class SwarmFeatures
             + $"{options.Clients} clients, {options.Transactions?.Invoke().Name ?? "single rows"}, logs of {options.LogKeepBytes} bytes, "
             + $"first version {(int)options.FirstVersion}";
 
-    private static SimRunOptions Draw(ulong seed, Func<SwarmFeature, double> chanceOf)
+    private static SimRunOptions Draw(ulong seed, Func<SwarmFeature, double> chanceOf, bool needsRegions = false)
     {
         var options = DrawBase(new(seed ^ 0x5A4A3));
+        options = options with { ThreeRegions = options.ThreeRegions || needsRegions };
         foreach (var feature in Create())
         {
             // The generator depends on the name, so that a new feature does not change which other features a seed draws.

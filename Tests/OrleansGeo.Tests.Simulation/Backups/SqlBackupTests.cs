@@ -12,6 +12,23 @@ public sealed class SqlBackupTests
     private readonly BackupStory _story = new(23);
 
     [Fact]
+    public void Restored_rows_still_follow_their_parents_also_in_other_regions()
+    {
+        _story.Host.Expect("""
+            ok CREATE TABLE tenants (id int PRIMARY KEY) LOCALITY REGIONAL BY ROW
+            ok CREATE TABLE issues (id int PRIMARY KEY, tenant int) LOCALITY REGIONAL BY ROW FOLLOWS tenants (tenant)
+            ok INSERT INTO tenants (id, region) VALUES (1, 'europe-west1'); INSERT INTO issues VALUES (1, 1)
+            """);
+        _story.BackUp(Spec("full"));
+        _story.End(_story.BeginRestore("full", "copy", (Europe, West), (West, Europe)));
+
+        _story.Host.Expect("ok INSERT INTO issues VALUES (2, 1)", "copy");
+
+        Assert.Equal(_story.Host.ShowCreate("issues"), _story.Host.ShowCreate("issues", "copy"));
+        Assert.Equal($"{West}; {West}", _story.Host.Define("SELECT region FROM issues WHERE tenant = 1", "copy").Text());
+    }
+
+    [Fact]
     public void A_restore_has_the_values_and_the_constraints_of_SQL()
     {
         _story.Host.Expect("""

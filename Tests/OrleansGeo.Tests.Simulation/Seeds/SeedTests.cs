@@ -48,6 +48,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("loads", 1, 24),
         ("upserts", 1, 40),
         ("calls", 1, 40),
+        ("tenants", 1, 40),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];

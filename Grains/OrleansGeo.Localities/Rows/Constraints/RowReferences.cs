@@ -18,8 +18,19 @@ internal sealed class RowReferences
             .. table.Referrers.SelectMany(static referrer => referrer.ColumnIds),
         ];
         (_layout, IsChild, IsParent) = (layout, !table.Spec.ForeignKeys.IsEmpty, !table.Referrers.IsEmpty);
-        _isUsed = [.. table.ColumnIds.Select(id => ids.Contains(id))];
+        (Following, HasFollowers) = (FollowingKeys.Of(table.Spec), table.Referrers.Any(static referrer => referrer.IsFollowing));
+        var region = IsOfTenants ? table.IndexOf(((TableLocality.RegionalByRow)table.Spec.Locality).Column) : -1;
+        _isUsed = [.. table.ColumnIds.Select((id, position) => ids.Contains(id) || position == region)];
     }
+
+    /// <summary>The key by which the table follows another one, or null.</summary>
+    public ForeignKeySpec? Following { get; }
+
+    /// <summary>True if another table follows this one.</summary>
+    public bool HasFollowers { get; }
+
+    /// <summary>True if the table follows or is followed. Its region column then counts as a column of a foreign key.</summary>
+    public bool IsOfTenants => (Following is not null || HasFollowers) && _layout.Table.Spec.Locality is TableLocality.RegionalByRow;
 
     /// <summary>True if the table has a foreign key.</summary>
     public bool IsChild { get; }
@@ -48,10 +59,10 @@ internal sealed class RowReferences
     public bool IsTouchedBy(RowWrite write) => !IsEmpty && write.Kind switch
     {
         WriteKind.Delete => IsParent,
-        WriteKind.Insert => IsChild,
+        WriteKind.Insert => IsChild || HasFollowers,
 
         // The key of the row stays the same. Other referenced columns have an index.
-        WriteKind.Put or WriteKind.Upsert => IsChild || (IsParent && !_layout.Indexes.IsEmpty),
+        WriteKind.Put or WriteKind.Upsert => IsChild || HasFollowers || (IsParent && !_layout.Indexes.IsEmpty),
         _ => write.Values.Any(value => _layout.PositionOf(value.Key) is >= 0 and var position && AffectsKeys(position)),
     };
 

@@ -24,6 +24,9 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <summary>The same for the indexes to which a foreign key could refer: those without a predicate or an expression.</summary>
     public bool ChangesParentKey { get; init; }
 
+    /// <summary>True if the write only moves the row to the region of its parent. The row then keeps its version for SQL.</summary>
+    public bool FollowsParent { get; init; }
+
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
     public bool IsNewEverywhere =>
         Regional is not null && (HasRandomKey || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));

@@ -152,7 +152,7 @@ internal sealed class TransactionState
     /// </summary>
     public KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Reads.Rows.GetValueOrDefault(key)) switch
     {
-        ({ Value: { } value, IsEntry: false }, _) when Stamp is { } stamp =>
+        ({ Value: { } value, IsEntry: false, KeepsStamp: false }, _) when Stamp is { } stamp =>
             new(WriteKind.Put, key, RowStamp.Add(value, stamp), Precondition.None),
         ({ Value: { } value }, _) => new(WriteKind.Put, key, value, Precondition.None),
         (_, { IsAssumed: true }) when !PlantedBug.Is(BugTrustsAssumed) => KeyWrite.Nothing(key),

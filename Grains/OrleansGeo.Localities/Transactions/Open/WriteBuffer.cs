@@ -17,6 +17,9 @@ internal sealed record WrittenRow(TableDescriptor Table, ImmutableArray<Datum> K
 
     /// <summary>Only the action of a foreign key or a trigger has written the row, which is not shown to users.</summary>
     public bool IsCascaded { get; init; }
+
+    /// <summary>The row has only moved with its parent, and its value has the <see cref="RowStamp"/> of its earlier version.</summary>
+    public bool KeepsStamp { get; init; }
 }
 
 /// <summary>

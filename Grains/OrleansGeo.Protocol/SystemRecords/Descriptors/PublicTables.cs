@@ -12,7 +12,8 @@ internal static class PublicTables
     public static TableInfo ToInfo(this TableDescriptor table) => s_mapped.GetValue(table, Map);
 
     private static TableInfo Map(TableDescriptor table) =>
-        new(table.Id, table.Database, table.Spec, table.ColumnIds, table.SchemaVersion, table.HomeRegion, table.EffectiveGoal)
+        new(table.Id, table.Database, FollowingKeys.ToShown(table.Spec), table.ColumnIds, table.SchemaVersion, table.HomeRegion,
+            table.EffectiveGoal)
         {
             Partitions = table.Partitions,
             IndexStates = table.IndexStates,

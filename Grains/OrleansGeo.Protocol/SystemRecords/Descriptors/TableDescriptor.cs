@@ -159,4 +159,9 @@ internal sealed record PendingType(string Operation, int ColumnId, string SqlTyp
 
 /// <summary>A table with a foreign key to the table that has this entry, and the ids of the referenced columns.</summary>
 [Encoded]
-internal sealed record Referrer(long Table, ImmutableArray<int> ColumnIds);
+internal sealed record Referrer(long Table, ImmutableArray<int> ColumnIds)
+{
+    /// <inheritdoc cref="ForeignKeySpec.IsFollowing"/>
+    [StoredSince(4)]
+    internal bool IsFollowing { get; init; }
+}

@@ -21,6 +21,7 @@ internal sealed record Dependency(ObjectId Dependent, ObjectId On, TableDescript
     private string Description => Dependent.Kind switch
     {
         ObjectKind.Table => RowlessObjects.Describe(Record.Spec),
+        ObjectKind.ForeignKey when Key.IsFollowing => $"the FOLLOWS clause of table {Record.Spec.Name}",
         ObjectKind.ForeignKey => $"constraint {Dependent.Name} on table {Record.Spec.Name}",
         ObjectKind.Default => $"the default of column {Column.Name} of table {Record.Spec.Name}",
         _ => $"sequence {Record.Spec.Name}",

@@ -33,7 +33,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var altered = table.Info;
-        error = TableEdits.TryAlter(alteration, ref altered) ?? await CheckVersionAsync(scope, alteration, altered);
+        error = TableEdits.TryAlter(alteration, ref altered) ?? FollowingRules.CheckAlteration(table.Info, altered)
+            ?? await CheckVersionAsync(scope, alteration, altered);
         if (error is null && alteration is TableAlteration.DropFormerName)
         {
             // Another table can take the name at once. So it stays reserved if the ranges could not be told.

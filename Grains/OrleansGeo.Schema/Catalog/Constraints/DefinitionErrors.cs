@@ -22,6 +22,11 @@ internal static class DefinitionErrors
     /// <summary>Returns the reason why a table needs <see cref="ClusterVersion.Fourth"/>, or null.</summary>
     public static string? FindNeedOfFourth(TableSpec table)
     {
+        if (FollowingKeys.Of(table) is { } following)
+        {
+            return $"the table {table.Name} follows {following.ReferencedTable}";
+        }
+
         if (table.ForeignKeys.FirstOrDefault(static key => key.Rank != 0) is { } ranked)
         {
             return $"the foreign key {ranked.Name} acts after those of newer tables";

@@ -19,8 +19,9 @@ internal static class ValidationPlans
     {
         var added = key.Valid ? key with { Valid = false, Validation = operation, IsTentative = true } : key;
         var next = ForeignKeyStates.With(IndexSteps.Newer(table), table.Spec.ForeignKeys.Add(added));
+        var what = key.IsFollowing ? MovesOf(key) : $"add the foreign key {key.Name}";
         return ConstraintRules.Check(next) is { } refused ? (null, refused)
-            : (new(ValidationKinds.AddForeignKey, $"add the foreign key {key.Name}", 0, next, IsDone: !key.Valid, next.Spec), null);
+            : (new(ValidationKinds.AddForeignKey, what, 0, next, IsDone: !key.Valid, next.Spec), null);
     }
 
     public static (ValidationPlan?, GeoError?) OfValidation(TableDescriptor table, string name, string operation)
@@ -33,7 +34,23 @@ internal static class ValidationPlans
 
         var next = key!.Valid ? null : ForeignKeyStates.Change(
             table with { SchemaVersion = table.SchemaVersion + 1 }, one => one.Name == name, one => one with { Validation = operation });
-        return (new(ValidationKinds.ValidateForeignKey, $"validate the foreign key {name}", 0, next, IsDone: key.Valid, table.Spec), null);
+        var what = key.IsFollowing ? MovesOf(key) : $"validate the foreign key {name}";
+        return (new(ValidationKinds.ValidateForeignKey, what, 0, next, IsDone: key.Valid, table.Spec), null);
+    }
+
+    /// <summary>Plans a move with FOLLOWS. It cannot make other changes, because these could not be cancelled with it.</summary>
+    public static (ValidationPlan?, GeoError?) OfFollowing(TableDescriptor table, TableMove move, string operation)
+    {
+        var locality = (TableLocality.RegionalByRow)move.Locality!;
+        var (key, present) = (FollowingKeys.KeyOf(locality.Follows!), FollowingKeys.Of(table.Spec));
+        var why = !TableLocalityChanges.IsApplied(table, move with { Locality = locality with { Follows = null } })
+                ? "first make it regional by row, and make any other change, with a request that has no 'follows'"
+            : present is not null && FollowingKeys.ParentOf(present) != locality.Follows
+                ? $"it follows {present.ReferencedTable}; first set its locality without 'follows'"
+            : null;
+        return why is not null ? (null, FollowingRules.Invalid(key, (SqlStates.WrongObjectState, why)))
+            : present is null ? OfForeignKey(table, ForeignKeyRules.AsGiven(key), operation)
+            : OfValidation(table, present.Name, operation);
     }
 
     public static (ValidationPlan?, GeoError?) OfNotNull(TableDescriptor table, string column, string operation)
@@ -84,6 +101,8 @@ internal static class ValidationPlans
             ValidationKinds.SetType, $"give the column {column} the type {type}", id, TableHistory.KeepColumns(table, next),
             IsDone: !isNeeded, changed.Spec), null);
     }
+
+    private static string MovesOf(ForeignKeySpec key) => $"move the rows to their parents in {key.ReferencedTable}";
 
     private static GeoError? Busy(string? operation) => operation is null ? null : DefinitionErrors.Of(
         SqlStates.ObjectInUse, "table-busy", $"the operation {operation} tests the rows of the table: wait until it ends, or cancel it",

@@ -42,6 +42,13 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
             scope, name, $"validate foreign key {name.Database} {name.Table} {key}",
             (table, id) => ValidationPlans.OfValidation(table, key, id)));
 
+    /// <summary>Begins a change of the locality that has <see cref="TableLocality.RegionalByRow.Follows"/>.</summary>
+    public async Task<CatalogEnd> FollowAsync(RequestState scope, TableRef name, TableMove move) => await SettleAsync(
+        scope,
+        await BeginAsync(
+            scope, name, $"follow {name.Database} {name.Table} {RequestIds.Hex(move, StoreCodec.Write)}",
+            (table, id) => ValidationPlans.OfFollowing(table, move, id)));
+
     /// <summary>Returns a part of a request with the time that the test of a table without rows may take.</summary>
     public static RequestState ForkForEmptyTable(RequestState scope) =>
         scope.Fork(scope.Remaining / 2 < s_emptyTableTime ? scope.Remaining / 2 : s_emptyTableTime);

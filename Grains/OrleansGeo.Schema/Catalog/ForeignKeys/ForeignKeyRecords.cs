@@ -18,7 +18,7 @@ internal sealed class ForeignKeyRecords
     private readonly SortedDictionary<long, TableRecord> _before = [];
     private readonly SortedDictionary<long, TableDescriptor> _after = [];
     private readonly Dictionary<long, int> _positions = [];
-    private readonly HashSet<long> _newParents = [];
+    private readonly HashSet<long> _fencedParents = [];
     private readonly SystemView _view;
 
     // It reads only the written tables, their parents and their children, so its cost does not grow with the catalog.
@@ -85,8 +85,9 @@ internal sealed class ForeignKeyRecords
 
     /// <summary>Returns the <see cref="TableDescriptor.Referrers"/> of each table that some tables refer to, by its id.</summary>
     public static ILookup<long, Referrer> ReferrersIn(IEnumerable<TableDescriptor> tables) => tables
-        .SelectMany(static table => table.Spec.ForeignKeys, static (table, key) => (table.Id, Link: key.Link!))
-        .ToLookup(static one => one.Link.Parent, static one => new Referrer(one.Id, one.Link.ParentColumnIds));
+        .SelectMany(static table => table.Spec.ForeignKeys, static (table, key) => (table.Id, Link: key.Link!, key.IsFollowing))
+        .ToLookup(
+            static one => one.Link.Parent, static one => new Referrer(one.Id, one.Link.ParentColumnIds) { IsFollowing = one.IsFollowing });
 
     // A new key has only the name of its parent.
     private static IEnumerable<TableRecord> NeighboursOf(SystemView view, TableDescriptor table) => table.Spec.ForeignKeys
@@ -137,7 +138,7 @@ internal sealed class ForeignKeyRecords
                 continue;
             }
 
-            if ((key.Link is null ? ForeignKeyRules.TryLink(ref key, child, parent)
+            if ((key.Link is null ? ForeignKeyRules.TryLink(ref key, child, parent) ?? FollowingRules.CheckCycle(_view, key, child)
                 : ForeignKeyRules.CheckChange(key, ChangeOf(child), parent is null ? null : ChangeOf(parent))) is { } error)
             {
                 return error;
@@ -145,7 +146,7 @@ internal sealed class ForeignKeyRecords
 
             if (parent!.Id != child.Id && (given.Link is null || !_before.ContainsKey(child.Id)))
             {
-                _newParents.Add(parent.Id);
+                _fencedParents.Add(parent.Id);
             }
 
             if (given.Link is not null && ForeignKeyRules.EndsPadding(key, child, ChangeOf(parent)))
@@ -159,6 +160,12 @@ internal sealed class ForeignKeyRecords
             }
 
             keys.Add(WithNames(key, child, parent));
+        }
+
+        if (_before.GetValueOrDefault(child.Id)?.Info is { } earlier && FollowingRules.IsWeakened(earlier.Spec, child.Spec)
+            && FollowingKeys.Of(earlier.Spec)!.Link!.Parent is var followed && _after.ContainsKey(followed))
+        {
+            _fencedParents.Add(followed);
         }
 
         _after[child.Id] = IsChanged(child.Id) || !keys.SequenceEqual(child.Spec.ForeignKeys) ? ForeignKeyStates.With(child, keys) : child;
@@ -180,7 +187,8 @@ internal sealed class ForeignKeyRecords
     private (TableDescriptor Before, TableDescriptor After) ChangeOf(TableDescriptor table) =>
         (_before.GetValueOrDefault(table.Id)?.Info ?? table, table);
 
-    // Only the parent of a new key must refuse its earlier versions. After other changes, these cause at most reads that are not needed.
+    // The parent of a new key must refuse its earlier versions, and so must one whose followers can now outlive it. After other changes,
+    // these versions cause at most reads that are not needed.
     private ImmutableArray<KeyWrite> Complete(ImmutableArray<KeyWrite> writes)
     {
         var (all, referrers) = (writes.ToBuilder(), ReferrersIn(_after.Values));
@@ -192,9 +200,9 @@ internal sealed class ForeignKeyRecords
             {
                 all[position] = all[position] with { Value = SystemRecords.Encode(next) };
             }
-            else if (_newParents.Contains(id) || !TableLocalityChanges.AreSame(_before[id].Info, next))
+            else if (_fencedParents.Contains(id) || !TableLocalityChanges.AreSame(_before[id].Info, next))
             {
-                var isFenced = _newParents.Contains(id) && !PlantedBug.Is(BugParentUnfenced);
+                var isFenced = _fencedParents.Contains(id) && !PlantedBug.Is(BugParentUnfenced);
                 all.Add(IndexRequests.Write(
                     _before[id], isFenced ? IndexSteps.Newer(next) : next with { SchemaVersion = next.SchemaVersion + 1 }));
             }

@@ -58,7 +58,9 @@ internal static class ForeignKeyRules
         return obstacle is not var (state, why) ? null : new GeoError(
             GeoErrorKind.Unprocessable,
             "used-by-foreign-key",
-            $"the foreign key {key.Name} of {child.After.Spec.Name} prevents the change: {why}; drop the foreign key first",
+            key.IsFollowing
+                ? $"the FOLLOWS clause of {child.After.Spec.Name} prevents the change: {why}; first set its locality without that clause"
+                : $"the foreign key {key.Name} of {child.After.Spec.Name} prevents the change: {why}; drop the foreign key first",
             "table")
             .WithState(state == SqlStates.InvalidForeignKey ? SqlStates.DependentObjects : state, child.After, constraint: key.Name);
     }
@@ -125,8 +127,10 @@ internal static class ForeignKeyRules
             }
         }
 
-        return (FindUnseenChange(child, ids) ?? FindUnseenChange(parent, parentIds)) is { } why ? (SqlStates.FeatureNotSupported, why)
-            : null;
+        return FollowingRules.FindObstacle(key, child, parent)
+            ?? ((FindUnseenChange(child, ids) ?? FindUnseenChange(parent, parentIds)) is { } why
+                ? (SqlStates.FeatureNotSupported, why)
+                : null);
     }
 
     // A real is stored by its printed digits, so 0.1 would find a parent that no join finds. Keys that exist already stay.
@@ -155,6 +159,7 @@ internal static class ForeignKeyRules
             ? $"it contains the region column of {table.Spec.Name}, so that table can neither rehome rows nor change its locality"
         : null;
 
-    private static GeoError Invalid(ForeignKeySpec key, (string State, string Why) obstacle) =>
-        DefinitionErrors.Of(obstacle.State, "bad-foreign-key", $"the foreign key {key.Name} is invalid: {obstacle.Why}", Field);
+    private static GeoError Invalid(ForeignKeySpec key, (string State, string Why) obstacle) => key.IsFollowing
+        ? FollowingRules.Invalid(key, obstacle)
+        : DefinitionErrors.Of(obstacle.State, "bad-foreign-key", $"the foreign key {key.Name} is invalid: {obstacle.Why}", Field);
 }

@@ -8,7 +8,7 @@ namespace OrleansGeo.Schema;
 /// the data follows. The leaders of the ranges then move the data. Every change also writes the record of its database, so that one of two
 /// concurrent changes has to decide again.
 /// </summary>
-internal sealed class PlacementChanges(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
+internal sealed class PlacementChanges(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
 {
     /// <summary>Test builds only: the change of a table does not conflict with a concurrent change of its database.</summary>
     public const string BugMovesAlone = "operations.moves-alone";
@@ -204,6 +204,21 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, prevented);
         }
 
+        if (move.Locality is not null && reverted is null && FollowingKeys.Of(table.Info.Spec) is { } following)
+        {
+            if (await StopRelyingAsync(scope, table, following) is { } late)
+            {
+                return (null, late);
+            }
+
+            if (following.Valid || following.Validation is not null)
+            {
+                return await PlanAsync(scope, name, move, operation);
+            }
+
+            moved = moved with { Spec = FollowingKeys.Without(moved.Spec) };
+        }
+
         plan.Writes.Add(operation(table.Info.Spec));
         if (!PlantedBug.Is(BugMovesAlone))
         {
@@ -212,6 +227,24 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
 
         var unplaced = await AddAsync(scope, plan, table, moved, database);
         return unplaced is null ? (plan.Finish(), null) : (null, unplaced);
+    }
+
+    // No row may leave its parent while a node still looks for it only there. So FOLLOWS first loses its validity, and the ranges must
+    // refuse the valid key before it is removed.
+    private async Task<GeoError?> StopRelyingAsync(RequestState scope, TableRecord table, ForeignKeySpec following)
+    {
+        if (following is { Valid: false, Validation: null })
+        {
+            return await fences.RaiseAsync(scope, table.Info);
+        }
+
+        var next = ForeignKeyStates.Change(
+            IndexSteps.Newer(table.Info), static key => key.IsFollowing, static key => ForeignKeyStates.Settled(key, isValid: false));
+        var write = IndexRequests.Write(table, next);
+        var request = new CatalogRequest(next.Database, write.Key, IdempotencyKey: null, RequestIds.Hash("stop following"));
+        var end = await commit.RunAsync(
+            scope, request, [write.Key], found => found[0].Version == table.Version ? (new([write]), null) : (null, ChangedSince));
+        return ReferenceEquals(end.Error, ChangedSince) ? null : end.Error;
     }
 
     // Adds the record of the table, and a range for each new partition. Enough live nodes are needed to raise a goal. To move a table away

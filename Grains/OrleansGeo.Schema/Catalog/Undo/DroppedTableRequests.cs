@@ -79,7 +79,7 @@ internal sealed class DroppedTableRequests(
         }
 
         var kept = SystemRecords.DecodeTable(record, default).Info;
-        await fences.TryRaiseAsync(scope, [.. ForeignKey.To(core.View, table).Select(static one => one.Child)]);
+        await fences.TryRaiseAsync(scope, [.. ForeignKey.AllTo(core.View, table).Select(static one => one.Child)]);
         return scope.Ok(new UndroppedTable(table.ToInfo(), ForeignKeyUndo.Report(core.View, kept, table, scope.Options.FieldVersion))
         {
             LeftOut = [.. DetachedTables.LeftOut(kept.Spec, table.Spec)],

@@ -40,7 +40,7 @@ internal static class Successors
         var table = view.TableOf(work.Table.Id)!.Info;
         var converted = table.ColumnIds.Where((_, i) => work.Origins[i].Conversion is not null).ToHashSet();
         var own = table.Spec.ForeignKeys.Where(key => key.Valid && converted.Overlaps(key.Link!.ColumnIds));
-        var others = ForeignKey.To(view, table).Where(key => key.Spec.Valid && converted.Overlaps(key.Spec.Link!.ParentColumnIds));
+        var others = ForeignKey.AllTo(view, table).Where(key => key.Spec.Valid && converted.Overlaps(key.Spec.Link!.ParentColumnIds));
         return [.. own.Select(key => (table.Id, key.Name)).Union(others.Select(static key => (key.Child.Id, key.Spec.Name)))];
     }
 

@@ -27,6 +27,9 @@ internal abstract class NewConstraint
     /// <summary>Whether rows may have an <see cref="OutdatedColumnOf"/>.</summary>
     public virtual bool RewritesValues => false;
 
+    /// <summary>The key of FOLLOWS, if the rows must be in the regions of their parents; otherwise null.</summary>
+    public virtual ForeignKey? Following => null;
+
     /// <summary>The oldest timestamp at which the constraint can be tested.</summary>
     public virtual HlcTimestamp ReadableFrom => HlcTimestamp.Zero;
 

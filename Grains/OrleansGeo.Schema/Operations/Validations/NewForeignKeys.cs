@@ -8,6 +8,8 @@ internal sealed class NewForeignKeys(TableDescriptor table, ForeignKey[] keys, s
     public override IEnumerable<TableDescriptor> OtherTables =>
         keys.Select(static key => key.Parent.Table).Where(parent => parent.Id != table.Id).DistinctBy(static parent => parent.Id);
 
+    public override ForeignKey? Following => Array.Find(keys, static key => key.Spec.IsFollowing);
+
     public override HlcTimestamp ReadableFrom => keys.Max(static key => key.Parent.ReadableFrom);
 
     /// <summary>Returns the keys of an operation; null if it has none any more.</summary>
@@ -22,7 +24,7 @@ internal sealed class NewForeignKeys(TableDescriptor table, ForeignKey[] keys, s
     {
         foreach (var key in keys)
         {
-            if (key.ParentOf(row) is { } values)
+            if (!key.Spec.IsFollowing && key.ParentOf(row) is { } values)
             {
                 var then = PastTables.At(key.Parent.Table, at);
                 var parent = ReferenceEquals(then, key.Parent.Table) ? key.Parent

@@ -64,7 +64,9 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
     /// <summary>Reads the first rows of a span.</summary>
     public Task<CallEnd> ReadPageAsync(RequestState scope, KeySpan span, NewConstraint constraint, FixedReadTimestamp pin)
     {
-        var rowsMax = constraint.RewritesValues ? ValueRewrites.ValuesMax : RowsPerPage;
+        var rowsMax = constraint.RewritesValues ? ValueRewrites.ValuesMax
+            : constraint.Following is null ? RowsPerPage
+            : FollowerGathering.RowsMax;
         return reads.AskAsync(scope, span.Start, false, pin, new RangeOperation.Scan(span, pin.At, false, rowsMax, BytesPerPage));
     }
 
@@ -85,19 +87,14 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
             return (own, null);
         }
 
-        var stored = parents.SelectMany(static parent => parent.Places).Where(place => !pending.ContainsKey(place));
-        Key[] places = [.. stored.Distinct().Order()];
-        (Dictionary<Key, FoundValue>? found, CallEnd failed) = ([], default);
-        if (places.Length > 0)
+        var (found, failed) = await ReadParentsAsync(scope, parents.SelectMany(static parent => parent.Places), pin, pending);
+        if (found is null)
         {
-            (found, failed) = await rowReads.ReadPinnedAsync(scope, places, pin);
+            return (null, failed);
         }
 
-        return found is null ? (null, failed)
-            : (parents.Where(parent => parent.Places.All(IsEmpty)).Select(static parent => Of(parent.Row, parent.IfEmpty)).FirstOrDefault(),
-                null);
-
-        bool IsEmpty(Key place) => (pending.Find(place) is { } written ? written.Value : found[place].Value) is null;
+        var orphans = parents.Where(parent => !parent.Places.Any(found.Contains));
+        return (orphans.Select(static parent => Of(parent.Row, parent.IfEmpty)).FirstOrDefault(), null);
 
         RowFault? TestRows()
         {
@@ -115,6 +112,41 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
 
             return null;
         }
+    }
+
+    /// <summary>Does the same for FOLLOWS. It returns a move for each row whose parent is in another region.</summary>
+    public async Task<(List<FollowerMove> Moves, CallEnd? Unread)> FindMisplacedAsync(
+        RequestState scope, ForeignKey key, IReadOnlyList<FoundValue> rows, FixedReadTimestamp pin, WriteBuffer pending)
+    {
+        var elsewhere = await core.Host.ScanBesideAsync(() => rows.SelectMany(PlacesElsewhere).ToList());
+        var (found, failed) = await ReadParentsAsync(scope, elsewhere.Select(static one => one.Place), pin, pending);
+        return found is null ? ([], failed) : ([.. elsewhere.Where(one => found.Contains(one.Place)).Select(static one => one.Move)], null);
+
+        IEnumerable<(Key Place, FollowerMove Move)> PlacesElsewhere(FoundValue row)
+        {
+            var (rowKey, home) = (RowMapper.KeyOf(row.Key), key.Child.HomeOf(TableKeys.TableOf(row.Key.Span)));
+            var values = key.ParentOf(RowLayout.Of(key.Child).Decode(rowKey.AsSpan(), row.Key, row.Value));
+            return from place in values is null ? [] : key.Parent.PlacesOf(values)
+                   let region = key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span))
+                   where region != home
+                   select (place, new FollowerMove(rowKey, region, Cause: 0));
+        }
+    }
+
+    // Returns the keys that have a value.
+    private async Task<(HashSet<Key>? Found, CallEnd Failed)> ReadParentsAsync(
+        RequestState scope, IEnumerable<Key> wanted, FixedReadTimestamp pin, WriteBuffer pending)
+    {
+        var byWrite = wanted.Distinct().ToLookup(pending.ContainsKey);
+        Key[] places = [.. byWrite[false].Order()];
+        (Dictionary<Key, FoundValue>? found, CallEnd failed) = ([], default);
+        if (places.Length > 0)
+        {
+            (found, failed) = await rowReads.ReadPinnedAsync(scope, places, pin);
+        }
+
+        var written = byWrite[true].Where(place => pending.Find(place)!.Value is not null);
+        return (found is null ? null : [.. places.Where(place => found[place].Value is not null), .. written], failed);
     }
 
     private static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>

@@ -8,10 +8,9 @@ namespace OrleansGeo.Schema.Operations;
 /// Tests the rows of a table for a <see cref="NewConstraint"/>. The record of the table already forbids writes that violate it. First the
 /// ranges reject older records. Then the job takes a timestamp above all writes by these records, and reads every row at it. One timestamp
 /// is necessary: a row could move to a region that was already read. If a row violates the constraint, or the operation is cancelled, the
-/// constraint is removed again.
+/// constraint is removed again. For FOLLOWS, the job moves such a row to its parent instead.
 /// </summary>
-internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, RowTests tests, ValueRewrites rewrites)
-    : IOperationJob
+internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, RowTests tests, IGeoStore store) : IOperationJob
 {
     /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
     public const string BugSkipsFence = "columns.checks-without-fence";
@@ -101,9 +100,22 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
                 (fault, unread) = await tests.FindFaultAsync(scope, layout, constraint, some.Rows, pin, WriteBuffer.Empty);
             }
 
+            List<FollowerMove> moves = [];
+            if (unread is null && constraint.Following is { } key)
+            {
+                var rows = ((RangeOutcome.Scanned)end.Outcome!).Rows;
+                (moves, unread) = await tests.FindMisplacedAsync(scope, key, rows, pin, WriteBuffer.Empty);
+            }
+
             if (unread is not null || end.Outcome is not RangeOutcome.Scanned scanned)
             {
                 return unread?.Outcome is RangeOutcome.TooOld ? BeginAgain(id, job, progress, table, constraint) : null;
+            }
+
+            var haveMoved = true;
+            if (fault is null)
+            {
+                (haveMoved, fault) = await new FollowerGathering(store).RunAsync(table.Info, moves);
             }
 
             if (fault is not null)
@@ -111,7 +123,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
                 return Fail(job, progress, fault.SqlState, fault.Description, table, constraint);
             }
 
-            if (constraint.RewritesValues && !await RewriteAsync(layout, constraint, scanned.Rows))
+            if (!haveMoved || (constraint.RewritesValues && !await RewriteAsync(layout, constraint, scanned.Rows)))
             {
                 return null;
             }
@@ -152,7 +164,7 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
     private async Task<bool> RewriteAsync(RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows)
     {
         var outdated = await core.Host.ScanBesideAsync(() => RowTests.FindOutdated(layout, constraint, rows));
-        return outdated.Count == 0 || await rewrites.RunAsync(layout.Table, outdated);
+        return outdated.Count == 0 || await new ValueRewrites(store).RunAsync(layout.Table, outdated);
     }
 
     private JobState Counted(JobState job, TableDescriptor table, Key? next)

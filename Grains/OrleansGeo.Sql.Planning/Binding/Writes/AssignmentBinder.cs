@@ -130,6 +130,12 @@ internal sealed class AssignmentBinder(WriteTarget target, WritePlan plan, Store
         }
 
         row = plan.AddRow(computed, guard);
+        if (target.Table.Following is var (region, parent) && parent.Any(_values.ContainsKey))
+        {
+            row = target.Place(plan, row, stored.Values, guard);
+            _values[region] = row[region];
+        }
+
         target.AddChecks(plan, row, guard);
         ImmutableArray<int> columns = [.. _values.Keys.Order()];
         return new(new(stored.Handle, columns, [.. columns.Select(column => row[column])], KeysOf(row)), row, triggers);

@@ -61,6 +61,7 @@ internal sealed class InsertBinder
         var triggers = new TriggerSteps(target.Table, TriggerEvent.Insert);
         given = triggers.AddBefore(plan, given, guard);
         var row = plan.AddRow(given.Select((value, column) => target.Compute(column, given) ?? value), guard);
+        row = target.Place(plan, row, before: [], guard);
         target.AddChecks(plan, row, guard);
 
         // Another part of the statement, or a trigger, could write a random value into the same table.

@@ -182,6 +182,19 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope, SqlTable? tab
         Table.Columns[column].Default is ColumnDefault.Computed computed
             ? Assign(DefinitionLinker.Link(computed.Bind(), row, scope.Statement), column, syntax.Offset) : null;
 
+    /// <summary>Returns a complete row with the region of its parent, if the table follows another one.</summary>
+    /// <param name="before">The row before an update; empty for an insert.</param>
+    /// <param name="guard">Tells which rows of the plan are written, or null for all.</param>
+    public ImmutableArray<Expression> Place(
+        WritePlan plan, ImmutableArray<Expression> row, ImmutableArray<Expression> before, Expression? guard)
+    {
+        if (Table.Following is not var (region, columns))
+            return row;
+        var former = before.IsEmpty ? [] : columns.Select(column => before[column]);
+        var call = new ParentRegion(Table, [row[region], .. columns.Select(column => row[column]), .. former]);
+        return plan.AddRow(row.SetItem(region, call), guard);
+    }
+
     /// <summary>Adds the <see cref="SqlTable.CallingChecks"/> of a complete row to a plan.</summary>
     /// <param name="guard">Tells which rows of the plan are written, or null for all.</param>
     public void AddChecks(WritePlan plan, ImmutableArray<Expression> row, Expression? guard)

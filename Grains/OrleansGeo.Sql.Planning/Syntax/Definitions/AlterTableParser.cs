@@ -115,7 +115,12 @@ internal static class AlterTableParser
     private static TableAction ParseAdd(TokenCursor tokens)
     {
         if (ConstraintParser.AtTableConstraint(tokens))
-            return new TableAction.AddConstraint(ConstraintParser.ParseOfTable(tokens, isAdded: true));
+        {
+            var constraint = ConstraintParser.ParseOfTable(tokens, isAdded: true);
+            return DumpNote.TryParseFollows(tokens) is { } follows
+                ? new TableAction.SetLocality(new(LocalityForm.RegionalByRow, Name: null, follows.Offset) { Follows = follows })
+                : new TableAction.AddConstraint(constraint);
+        }
         tokens.Accept("column");
         var constraints = new List<ConstraintSyntax>();
         return new TableAction.AddColumn(tokens.Accept("if", "not", "exists"), ColumnParser.Parse(tokens, constraints), [.. constraints]);

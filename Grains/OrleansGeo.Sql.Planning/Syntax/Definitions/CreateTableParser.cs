@@ -50,11 +50,22 @@ internal static class CreateTableParser
             return new(LocalityForm.Global, null, offset);
         tokens.Expect("regional");
         if (tokens.Accept("by", "row"))
-            return new(LocalityForm.RegionalByRow, tokens.Accept("as") ? tokens.TakeName() : null, offset);
+        {
+            var column = tokens.Accept("as") ? tokens.TakeName() : default(Identifier?);
+            return new(LocalityForm.RegionalByRow, column, offset) { Follows = tokens.At("follows") ? ParseFollows(tokens) : null };
+        }
         if (tokens.Accept("by"))
             tokens.Expect("table");
         var hasRegion = tokens.Accept("in") && !tokens.Accept("primary", "region");
         return new(LocalityForm.Regional, hasRegion ? DatabaseParser.ParseRegion(tokens) : null, offset);
+    }
+
+    public static ForeignKeySyntax ParseFollows(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        tokens.Expect("follows");
+        var parent = DefinitionParser.ParseName(tokens);
+        return new(Name: null, DefinitionParser.ParseNames(tokens), parent, Referenced: [], offset);
     }
 
     /// <summary>Parses the words after SURVIVE. Returns null for DEFAULT, which is the goal of the database.</summary>

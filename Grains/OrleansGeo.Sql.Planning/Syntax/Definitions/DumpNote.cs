@@ -30,6 +30,16 @@ internal sealed record DumpNote(bool IsHidden, TableClauses? Table)
         tokens.ExpectEnd();
         return note;
     }
+
+    /// <summary>Parses the note after a constraint that only stands for FOLLOWS; null if there is none.</summary>
+    public static ForeignKeySyntax? TryParseFollows(TokenCursor outer)
+    {
+        if (outer.FindNote() is not { } tokens)
+            return null;
+        var follows = CreateTableParser.ParseFollows(tokens);
+        tokens.ExpectEnd();
+        return follows;
+    }
 }
 
 /// <summary>The clauses after the columns of CREATE TABLE. See <see cref="CreateTableStatement"/>.</summary>

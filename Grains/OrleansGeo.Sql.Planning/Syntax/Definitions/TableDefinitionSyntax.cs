@@ -123,7 +123,11 @@ internal enum LocalityForm
 
 /// <summary>The clause LOCALITY.</summary>
 /// <param name="Name">The region of a regional table, or the column of one that is regional by row; null for the default.</param>
-internal sealed record LocalitySyntax(LocalityForm Form, Identifier? Name, int Offset);
+internal sealed record LocalitySyntax(LocalityForm Form, Identifier? Name, int Offset)
+{
+    /// <summary>The clause FOLLOWS, as a key to the primary key of the parent; or null.</summary>
+    public ForeignKeySyntax? Follows { get; init; }
+}
 
 /// <summary>A setting of a table for which neither PostgreSQL nor CockroachDB has a clause.</summary>
 internal sealed record StorageParameter(Identifier Name, string Value)

@@ -228,7 +228,7 @@ internal sealed class DatabaseObjects
         from table in Tables
         from key in table.Spec.ForeignKeys
         let parent = key is { IsTentative: false, Link: { } link } ? TablesById.GetValueOrDefault(link.Parent) : null
-        where parent is not null
+        where parent is not null && (IsForDump || !key.IsFollowing)
         select new CatalogConstraint(oids.Take(table.Info, $"reference {key.Name}"), key.Name, ConstraintKind.ForeignKey, table)
         {
             Reference = new(key, parent),

@@ -20,12 +20,12 @@ internal static class ForeignKeyEditor
     /// <summary>Disables or enables the side that a table has in each key from or to it.</summary>
     public static void SetTriggers(TableEditor editor, bool isDisabled)
     {
-        foreach (var key in editor.Table.Spec.ForeignKeys)
+        foreach (var key in editor.Table.Spec.ForeignKeys.Where(static key => !key.IsFollowing))
         {
             Change(editor, new ForeignKeyChange.SetTriggers(editor.Table.Name, key.Name, IsOfParent: false, isDisabled));
         }
 
-        foreach (var (child, key) in ReferrersOf(editor))
+        foreach (var (child, key) in ReferrersOf(editor).Where(static one => !one.Key.IsFollowing))
         {
             Change(editor, new ForeignKeyChange.SetTriggers(NameOf(child), key.Name, IsOfParent: true, isDisabled));
         }

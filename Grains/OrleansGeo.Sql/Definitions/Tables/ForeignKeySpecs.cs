@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Catalog;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -13,8 +14,39 @@ internal static class ForeignKeySpecs
 
         var name = syntax.Name is { } given ? table.FreeConstraintName(given)
             : DefinitionNames.Generated(table.LocalName, syntax.Columns.Select(static column => column.Text), "fkey", table.HasConstraint);
-        var parent = table.Catalog.Resolve(syntax.Table, table.Spec.Name) == table.Spec.Name ? table.Spec
-            : table.Catalog.FindTable(syntax.Table) ?? throw table.Catalog.Missing(syntax.Table);
+        var key = KeyOf(table, syntax, name, ParentOf(table, syntax));
+        table.Spec = table.Spec with { ForeignKeys = table.Spec.ForeignKeys.Add(key) };
+        return key;
+    }
+
+    /// <summary>Returns the key of a FOLLOWS clause.</summary>
+    /// <param name="table">The table, with all its columns and other keys.</param>
+    /// <param name="locality">The locality that it has or gets.</param>
+    /// <param name="syntax">The clause.</param>
+    public static ForeignKeySpec FollowingOf(TableDraft table, TableLocality locality, ForeignKeySyntax syntax)
+    {
+        var parent = ParentOf(table, syntax);
+        var key = KeyOf(table, syntax, FollowingKeys.Name, parent) with { IsFollowing = true };
+        if (FollowingRules.FindObstacle(key, FollowingKeys.Without(table.Spec) with { Locality = locality }, parent) is { } obstacle)
+        {
+            throw DdlErrors.Of(FollowingRules.Invalid(key, obstacle), syntax.Offset);
+        }
+
+        return key;
+    }
+
+    /// <summary>True if SQL sees a primary key or unique index on exactly these columns.</summary>
+    public static bool HasKey(TableSpec table, ImmutableArray<string> columns) => table.Indexes
+        .Where(static index => index.Unique && !index.IsComputed)
+        .Select(static index => index.Columns).Append(IndexSpec.ElementsOf(PrimaryKeys.ColumnsOf(table)))
+        .Any(key => key.Order(StringComparer.Ordinal).SequenceEqual(IndexSpec.ElementsOf(columns).Order(StringComparer.Ordinal)));
+
+    private static TableSpec ParentOf(TableDraft table, ForeignKeySyntax syntax) =>
+        table.Catalog.Resolve(syntax.Table, table.Spec.Name) == table.Spec.Name ? table.Spec
+        : table.Catalog.FindTable(syntax.Table) ?? throw table.Catalog.Missing(syntax.Table);
+
+    private static ForeignKeySpec KeyOf(TableDraft table, ForeignKeySyntax syntax, string name, TableSpec parent)
+    {
         TemporarySpecs.CheckReference(table.Spec, parent, syntax.Table.Offset);
         var (columns, referenced) = (ColumnsOf(table.Spec, syntax.Columns), ReferencedOf(parent, syntax));
         if (columns.Length != referenced.Length)
@@ -40,21 +72,13 @@ internal static class ForeignKeySpecs
             }
         }
 
-        var key = new ForeignKeySpec(name, NamesOf(columns), parent.Name, NamesOf(referenced), Of(syntax.OnDelete), Of(syntax.OnUpdate))
+        return new(name, NamesOf(columns), parent.Name, NamesOf(referenced), Of(syntax.OnDelete), Of(syntax.OnUpdate))
         {
             Valid = !syntax.IsUntested,
             IsDeferrable = syntax.Timing.IsDeferrable,
             IsInitiallyDeferred = syntax.Timing.IsInitiallyDeferred,
         };
-        table.Spec = table.Spec with { ForeignKeys = table.Spec.ForeignKeys.Add(key) };
-        return key;
     }
-
-    /// <summary>True if SQL sees a primary key or unique index on exactly these columns.</summary>
-    public static bool HasKey(TableSpec table, ImmutableArray<string> columns) => table.Indexes
-        .Where(static index => index.Unique && !index.IsComputed)
-        .Select(static index => index.Columns).Append(IndexSpec.ElementsOf(PrimaryKeys.ColumnsOf(table)))
-        .Any(key => key.Order(StringComparer.Ordinal).SequenceEqual(IndexSpec.ElementsOf(columns).Order(StringComparer.Ordinal)));
 
     private static ColumnSpec[] ReferencedOf(TableSpec parent, ForeignKeySyntax syntax)
     {

@@ -11,16 +11,40 @@ internal sealed class LocalityPlanner(TableEditor editor)
 
     public static bool IsPlacement(TableAction action) => action is TableAction.SetLocality or TableAction.SetSurvival;
 
-    /// <summary>Plans the actions of a statement as one move. No other change may go with it, since one of them could fail alone.</summary>
+    /// <summary>
+    /// Plans the actions of a statement as one move, with the changes of FOLLOWS before and after it. No other change may go with it, since
+    /// one of them could fail alone.
+    /// </summary>
     public void Add(ImmutableArray<TableAction> actions)
     {
         Check(actions);
         editor.Plan.Offset = actions[0].Offset;
-        var locality = actions.OfType<TableAction.SetLocality>().SingleOrDefault() is { } set ? LocalityOf(set.Locality) : null;
-        var move = actions.OfType<TableAction.SetSurvival>().LastOrDefault() is { } goal
-            ? new TableMove(locality, new(NewTables.GoalOf(goal.SurvivesRegion)))
-            : new TableMove(locality);
-        editor.Plan.Add(editor.SubcommandOf(new MoveTable(_table.Name, move), now => IsInEffect(move, now.Spec)));
+        var syntax = actions.OfType<TableAction.SetLocality>().SingleOrDefault()?.Locality;
+        var locality = syntax is null ? null : LocalityOf(syntax);
+        var following = syntax?.Follows is { } follows ? ForeignKeySpecs.FollowingOf(_table, locality!, follows) : null;
+        var keepsParent = following is not null && FollowingKeys.Of(_table.Spec) is { } present
+            && FollowingKeys.ParentOf(present) == FollowingKeys.ParentOf(following);
+        if (locality is not null && !keepsParent)
+        {
+            ForeignKeyEditor.Drop(editor, static key => key.IsFollowing);
+        }
+
+        var goal = actions.OfType<TableAction.SetSurvival>().LastOrDefault();
+        var move = new TableMove(keepsParent ? null : locality, goal is null ? null : new(NewTables.GoalOf(goal.SurvivesRegion)));
+        if (move != new TableMove())
+        {
+            editor.Plan.Add(editor.SubcommandOf(new MoveTable(_table.Name, move), now => IsInEffect(move, now.Spec)));
+        }
+
+        if (keepsParent)
+        {
+            ForeignKeyEditor.Validate(editor, FollowingKeys.Name);
+        }
+        else if (following is not null)
+        {
+            ForeignKeyEditor.Add(editor, following);
+        }
+
         editor.Finish();
     }
 

@@ -53,7 +53,7 @@ internal static class NewTables
         {
             var rule = region.Computed is { } computed ? new RegionRuleReader(table).Read(computed.Syntax) : null;
             table.Spec = table.Spec with { Locality = new TableLocality.RegionalByRow(region.Name.Text, rule) };
-            RecommendUuid(table.Spec, notices);
+            RecommendUuid(table.Spec, create.Locality!.Follows, notices);
         }
 
         foreach (var key in create.Constraints.OfType<ForeignKeySyntax>())
@@ -61,7 +61,9 @@ internal static class NewTables
             ForeignKeySpecs.Add(table, key);
         }
 
-        return create.Parameters.Aggregate(table.Spec, WithParameter);
+        var spec = create.Parameters.Aggregate(table.Spec, WithParameter);
+        return create.Locality?.Follows is not { } follows ? spec
+            : spec with { ForeignKeys = spec.ForeignKeys.Add(ForeignKeySpecs.FollowingOf(table, spec.Locality, follows)) };
     }
 
     /// <summary>Returns a locality other than regional by row.</summary>
@@ -143,9 +145,11 @@ internal static class NewTables
         return kept;
     }
 
-    private static void RecommendUuid(TableSpec table, List<string> notices)
+    private static void RecommendUuid(TableSpec table, ForeignKeySyntax? follows, List<string> notices)
     {
-        if (table.Columns.FirstOrDefault(column => column.Sequence is not null && table.PrimaryKey.Contains(column.Name)) is { } numbered)
+        if (table.Columns.FirstOrDefault(column => column.Sequence is not null && table.PrimaryKey.Contains(column.Name)) is { } numbered
+            && !table.PrimaryKey.Contains(((TableLocality.RegionalByRow)table.Locality).Column)
+            && follows?.Columns.All(column => table.PrimaryKey.Contains(column.Text)) != true)
         {
             notices.Add($"an insert into \"{table.Name}\" must check in all regions that \"{numbered.Name}\" is unique; "
                 + "a key of the type uuid with DEFAULT gen_random_uuid() needs no such check");

@@ -67,6 +67,11 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
 
     public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => _reads.FindsStoredRows(table, isOnlyCall);
 
+    public bool FindsRegions => true;
+
+    public Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) =>
+        CallAsync(table, () => _reads.FindRegionAsync(table, parents));
+
     public async ValueTask<FoundValue?> FindAsync(RowSearch search) =>
         await CallAsync(search.Table, () => _reads.FindAsync(search).AsTask());
 

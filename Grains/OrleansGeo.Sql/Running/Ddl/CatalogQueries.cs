@@ -116,7 +116,7 @@ internal sealed class CatalogQueries(GatewayServices core, KeptSamples samples, 
         static one =>
         [
             Of(QualifiedNames.SchemaOf(one.Name)), Of(QualifiedNames.LocalOf(one.Name)), Of("table"),
-            Of(TablePrinter.LocalityOf(one.Locality)),
+            Of(TablePrinter.LocalityOf(FollowingKeys.ToShown(one).Locality)),
         ]);
 
     // The statement must name the same tables on this path.

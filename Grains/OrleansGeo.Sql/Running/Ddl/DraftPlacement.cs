@@ -18,7 +18,8 @@ internal static class DraftPlacement
         foreach (var one in plan.Subcommands.FindAll(static one => one.Request is MoveTable))
         {
             var (table, move) = (HeldTables.WithoutHold(view.FindTable(one.Table!.Value)!.Info), ((MoveTable)one.Request).Move);
-            plan.Subcommands.Remove(one);
+            var position = plan.Subcommands.IndexOf(one);
+            plan.Subcommands.RemoveAt(position);
             if (TableLocalityChanges.IsApplied(table, move))
             {
                 continue;
@@ -32,7 +33,10 @@ internal static class DraftPlacement
                 throw BlockErrors.NotAlone($"moving the rows of table \"{QualifiedNames.LocalOf(table.Spec.Name)}\"", one.Offset);
             }
 
-            plan.Add(new Subcommand.Replace(RewriteOf(table, move, draft.Database.Spec, one.Offset)));
+            // FOLLOWS needs the new locality.
+            var rewrite = new Subcommand.Replace(RewriteOf(table, move, draft.Database.Spec, one.Offset)) { Offset = one.Offset };
+            var following = plan.Subcommands.FindIndex(position, next => next.Request is AddForeignKey && next.Table == one.Table);
+            plan.Subcommands.Insert(following < 0 ? plan.Subcommands.Count : following, rewrite);
         }
     }
 

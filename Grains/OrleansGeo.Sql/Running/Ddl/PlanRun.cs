@@ -99,6 +99,11 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
         && origin.FindTable(alter.Table.Table) is { } table
         && ObjectGraph.Of(origin.View, table.Database).UsesOf(table.Identity).Any(one => one.Use.Index == index);
 
+    // Only a draft closes the table, so that no node still relies on the former FOLLOWS.
+    private bool MayEndFollowing(Subcommand subcommand) =>
+        subcommand.Request is AlterTable { Alteration: TableAlteration.DropForeignKey or TableAlteration.DropColumn } alter
+        && origin.FindTable(alter.Table.Table) is { } table && FollowingKeys.Of(table.Spec) is not null;
+
     private bool CancelsBuild(Subcommand subcommand) => subcommand.Request is WorkOnIndex { Work: IndexWork.Drop } drop
         && origin.FindTable(drop.Table.Table)?.IndexStates.Any(index => index.Id == subcommand.DroppedId && index.Phase != IndexPhase.Ready)
             is true;
@@ -106,7 +111,8 @@ internal sealed class PlanRun(SqlServices sql, DefinitionRequest request, Defini
     private Subcommand[] DraftedOf(Subcommand[] rest)
     {
         Subcommand[] subcommands = [.. rest.TakeWhile(one => one.FitsDraft && !CancelsBuild(one))];
-        return subcommands is [var single] && !NeedsDraft(single) && !RenamesUsedIndex(single) && !SparesTransactions(single)
+        return subcommands is [var single] && !NeedsDraft(single) && !RenamesUsedIndex(single) && !MayEndFollowing(single)
+            && !SparesTransactions(single)
             ? []
             : subcommands;
     }

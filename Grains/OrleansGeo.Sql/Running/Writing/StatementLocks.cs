@@ -149,7 +149,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     private async ValueTask<GeoError?> LockNewRowsAsync(RequestState scope, List<(RowLocations Row, Key Place)> rows)
     {
         var (_, error) = await Transaction.LockAsync(scope, Named(rows), new(LockStrength.NoKeyUpdate), isNeeded: true);
-        if (error is not null || state.Locks is null || !rows[0].Row.HasSeveralPlaces)
+        if (error is not null || state.Locks is null || !rows.Exists(static one => one.Row.HasSeveralPlaces))
         {
             return error;
         }
@@ -205,7 +205,15 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
 internal sealed class LockingReads(TransactionAccess reads, StatementLocks locks, RowLocking locking, LockStrength? strength)
     : IStoreReads, IFragmentReads
 {
+    public bool FindsRegions => true;
+
     public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
+
+    public async Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents)
+    {
+        using var read = locks.BeginRead(locking, strength: null);
+        return await reads.FindRegionAsync(table, parents);
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<FoundValue?> FindAsync(RowSearch search)

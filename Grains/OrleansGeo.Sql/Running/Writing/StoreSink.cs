@@ -61,6 +61,18 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
         return await OnGatewayAsync(() => transaction!.LockAsync(StoreCatalog.InfoOf(table), keys, locking, strength));
     }
 
+    public async ValueTask<SqlValue[]> FindParentsAsync(SqlTable table, List<SqlValue[]> parents)
+    {
+        var (info, (region, columns)) = (InfoOf(table), table.Following!.Value);
+        var types = RowLayout.Of(info).Types;
+        var stored = parents.ConvertAll(values => columns.Zip(values, (column, value) => types[column].Store(value)).ToArray());
+
+        // The chunks of a large write check their parents themselves, so its transaction must not collect them all.
+        var regions = await OnGatewayAsync(() =>
+            (statements.Large is { OfBlock: var block } ? block.Beside(run, block.Writes) : transaction!).LocateParentsAsync(info, stored));
+        return [.. regions.Select(one => types[region].ToSql(one is null ? Datum.Null : Datum.FromString(one), run.Prepared.Context))];
+    }
+
     public void Check(SqlTable table, SqlValue[] row) =>
         new TableWrites(table, InfoOf(table), run.Prepared, isDivided: false).Check(row);
 

@@ -90,7 +90,7 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
     private void Add(RowChange.Update update, ImmutableArray<Datum> key, FoundValue before)
     {
         var row = _layout.Decode(key.AsSpan(), before.Key, before.Value);
-        var (changesUnique, changesParentKey, changesKey) = (false, false, false);
+        var (changesUnique, changesParentKey, changesKey, changesRegion) = (false, false, false, false);
         for (var i = 0; i < update.Columns.Length; i++)
         {
             var position = update.Columns[i];
@@ -99,6 +99,7 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
             var isKept = !described.Triggers.IsEmpty && _layout.Types[position].ToSql(row[position], prepared.Context) == update.Values[i];
             var after = isKept ? row[position] : Stored(position, update.Values[i]);
             changesKey |= _layout.KeyPositions.Contains(position);
+            changesRegion |= after != row[position] && position == _layout.Regions?.Position;
             changesUnique |= after != row[position] && IsUnique(position, onlyKeys: false);
             changesParentKey |= after != row[position] && IsUnique(position, onlyKeys: true);
             row[position] = after;
@@ -111,7 +112,7 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
         }
         else
         {
-            var put = Map(WriteKind.Put, row, namesRegion: _layout.Regions is { } regions && update.Columns.Contains(regions.Position));
+            var put = Map(WriteKind.Put, row, namesRegion: changesRegion);
             _rows.Add(changesUnique ? put with { ChangesUniqueValue = true, ChangesParentKey = changesParentKey } : put);
         }
     }

@@ -73,6 +73,8 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <summary>True if the statement needs <see cref="ConcurrentInserts"/>.</summary>
     public bool RefusesNewMatches => _insertsByMerge && Snapshot is null && _state.Reads.Statement is { ForgetsQueries: true };
 
+    public bool FindsRegions => true;
+
     public TransactionState State => _state;
 
     public WriteBuffer Writes => _state.Writes;
@@ -126,7 +128,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
     public async Task<bool[]> LockAsync(TableDescriptor table, ImmutableArray<Datum>[] keys, RowLocking locking, LockStrength strength)
     {
-        var rows = LocationsOf(table, keys);
+        var rows = KeyLocations.Of(table, keys);
         if (Locks is null && LockedRows is { } locked)
         {
             return [.. rows.Select(static row => row!.Name).Select(locked.Contains)];
@@ -149,7 +151,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <summary>Locks rows that the statement has seen, and returns the stored form of each, or null.</summary>
     public async ValueTask<FoundValue?[]> FindToUpdateAsync(TableDescriptor table, ImmutableArray<Datum>[] keys)
     {
-        var rows = LocationsOf(table, keys);
+        var rows = KeyLocations.Of(table, keys);
         await LockAsync(rows, RowLocking.Wait, LockStrength.NoKeyUpdate);
         if (Snapshot is not null)
         {
@@ -185,16 +187,16 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(
         TableDescriptor table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
-        var found = await FindAsync(table, LocationsOf(table, keys.AsSpan()));
+        var found = await FindAsync(table, KeyLocations.Of(table, keys.AsSpan()));
         return [.. keys.Zip(found, (key, row) => row is null ? null : RowMapper.ToRow(table, key, row)).OfType<VersionedRow>()];
     }
 
     public async Task<ScanPage[]> ScanAsync(TableDescriptor table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
         NoteRead(table);
-        if (scans.All(scan => IsOfKey(table, scan)))
+        if (scans.All(scan => KeyLocations.IsOfKey(table, scan)))
         {
-            var rows = await FindAsync(table, [.. scans.Select(scan => LocationsOf(table, scan.Prefix))]);
+            var rows = await FindAsync(table, [.. scans.Select(scan => KeyLocations.Of(table, scan.Prefix))], scans[0].Region);
             return [.. scans.Zip(rows, (scan, row) => new ScanPage(row is null ? [] : [RowMapper.ToRow(table, scan.Prefix, row)!], null))];
         }
 
@@ -216,7 +218,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     {
         // The replicas nearby do not have the commits that an optimistic transaction sees on top of their rows.
         var table = scan.Table;
-        if (_state.Nearby is not null || IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table))
+        if (_state.Nearby is not null || KeyLocations.IsOfKey(table, first) || !StoreFragments.AreSentInTransaction(table))
         {
             return false;
         }
@@ -239,6 +241,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <summary>Applies writes to one table. If one is refused, the transaction must not be committed.</summary>
     public async ValueTask<bool> WriteAsync(StepWrite[] writes)
     {
+        writes = TenantKeys.Narrow(_scope.View, _state, writes);
         if (_mayLeave)
         {
             LeaveIfElsewhere(writes[0].Row.Table, PlacesOf(writes));
@@ -269,6 +272,11 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
 
         return true;
     }
+
+    /// <inheritdoc cref="FollowedParents.LocateAsync"/>
+    public Task<string?[]> LocateParentsAsync(TableDescriptor table, List<Datum[]> parents) => Parents().LocateAsync(table, parents);
+
+    public Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) => Parents().FindRegionAsync(table, parents);
 
     /// <inheritdoc cref="LargeWriteRules.CheckAsync"/>
     public Task<GeoError?> CheckSizeAsync(PartRun run, int changes, long bytes) => LargeWriteRules.CheckAsync(run, _state, changes, bytes);
@@ -312,26 +320,6 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     public ValueTask<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor) =>
         new SqlCommit(_core, _rows, _scope, _state) { Locks = Locks?.Transaction }.RunAsync(name, anchor);
 
-    // A key is cheaper to check at the commit than a span.
-    private static bool IsOfKey(TableDescriptor table, ScanRequest scan) =>
-        scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length;
-
-    // A key that names a wrong region has no row.
-    private static RowLocations? LocationsOf(TableDescriptor table, ImmutableArray<Datum> key) =>
-        (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error) is null
-            ? new(table, key, name) : null;
-
-    private static RowLocations?[] LocationsOf(TableDescriptor table, ReadOnlySpan<ImmutableArray<Datum>> keys)
-    {
-        var rows = new RowLocations?[keys.Length];
-        for (var i = 0; i < rows.Length; i++)
-        {
-            rows[i] = LocationsOf(table, keys[i]);
-        }
-
-        return rows;
-    }
-
     private async Task<bool> EnforceAsync(ForeignKeyEnforcer enforcer, bool mayDefer)
     {
         // Only now is it known where the deleted rows are. Each level of their cascade would cost round trips from here.
@@ -352,6 +340,12 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         return true;
     }
 
+    private FollowedParents Parents()
+    {
+        (var mayLeave, _mayLeave) = (_mayLeave, false);
+        return new(_core, _rows, _scope, _state) { MayLeave = mayLeave };
+    }
+
     private ValueTask<GeoError?> LockEntriesAsync() => Locks?.LockEntriesAsync(_scope) ?? default;
 
     private async ValueTask<bool[]> LockAsync(RowLocations?[] rows, RowLocking locking, LockStrength strength)
@@ -367,7 +361,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<FoundValue?[]> FindAsync(TableDescriptor table, RowLocations?[] rows)
+    private async ValueTask<FoundValue?[]> FindAsync(TableDescriptor table, RowLocations?[] rows, string? region = null)
     {
         NoteRead(table);
         if (IsBlind)
@@ -376,7 +370,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         }
 
         var possible = Array.IndexOf(rows, null) < 0 ? (RowLocations[])rows! : [.. rows.OfType<RowLocations>()];
-        if (_mayLeave)
+        if (_mayLeave && region is null)
         {
             LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
         }
@@ -388,8 +382,10 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
         }
 
         Check(error);
-        (var seen, error) = await new TransactionRowLocator(_core, _reads).SeeAsync(_scope, _state, rows);
+        var sought = region is null ? rows : rows.Select(row => row?.OnlyIn(region)).ToArray();
+        (var seen, error) = await new TransactionRowLocator(_core, _reads).SeeAsync(_scope, _state, sought);
         Check(error);
+        _mayLeave &= region is null || seen[0] is null;
         return seen;
     }
 

@@ -55,11 +55,14 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
     private const string Placed = """
         CREATE TABLE prices (id int PRIMARY KEY, cents int, cost int NOT VISIBLE) LOCALITY GLOBAL;
         CREATE TABLE visits (id int PRIMARY KEY, "until */" timestamptz) WITH (expire_column = 'until */') LOCALITY REGIONAL BY ROW;
+        CREATE TABLE teams (id int PRIMARY KEY) LOCALITY REGIONAL BY ROW;
+        CREATE TABLE members (id int PRIMARY KEY, team int REFERENCES teams) LOCALITY REGIONAL BY ROW FOLLOWS teams (team);
         INSERT INTO prices (id, cents, cost) VALUES (1, 250, 90);
         INSERT INTO visits VALUES (1, NULL);
+        INSERT INTO teams VALUES (1); INSERT INTO members VALUES (1, 1);
         """;
 
-    private const string PlacedRows = "SELECT id, cost FROM prices; SELECT id, region FROM visits";
+    private const string PlacedRows = "SELECT id, cost FROM prices; SELECT id, region FROM visits; SELECT id, region FROM members";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-dump-");
     private readonly int _port = FreePorts.Next();
@@ -149,7 +152,7 @@ public sealed partial class PgDumpTests(ReferenceServer server) : IClassFixture<
     [InlineData("--inserts", "--quote-all-identifiers")]
     public async Task A_dump_has_localities_and_hidden_values_in_a_form_that_PostgreSQL_loads(params string[] options)
     {
-        const string Show = "SHOW CREATE TABLE prices; SHOW CREATE TABLE visits";
+        const string Show = "SHOW CREATE TABLE prices; SHOW CREATE TABLE visits; SHOW CREATE TABLE members";
         await using var other = await ReferenceDatabase.CreateAsync(server.Connect(), "");
         using var silo = await StartAsync();
         var (source, copy) = (Create("source"), Create("copy"));

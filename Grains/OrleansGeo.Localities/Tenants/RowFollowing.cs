@@ -1,0 +1,164 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Keeps the rule of FOLLOWS for the unchecked writes of a transaction: <b>if the parent of a row exists, both are in one region.</b>
+/// <para>
+/// A row that names a new parent moves to the region of that parent. The commit requires that the parent is still there
+/// (<see cref="RequiredParents"/>). A parent that gets a new region takes its followers along. It has scanned for them, and its commit
+/// checks the scanned spans again. So of a new follower and a move of its parent, the later commit sees the other or fails, as for a new
+/// child and a deletion in <see cref="ForeignKeyEnforcer"/>.
+/// </para>
+/// <para>
+/// Without a foreign key, followers outlive their parent, and stay where they are. A new parent with the same key takes them along too.
+/// </para>
+/// <para>
+/// A move is no change of the row. It fires no trigger, and the foreign keys never see it, because none contains the region of a follower.
+/// </para>
+/// </summary>
+internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
+{
+    /// <summary>Test builds only: a row stays in the region in which it was written.</summary>
+    public const string BugIgnoresParent = "tenants.ignores-parent";
+
+    /// <summary>Test builds only: a row that moves with its parent leaves its own followers behind.</summary>
+    public const string BugMovesOneLevel = "tenants.moves-one-level";
+
+    private const int RowsOnThreadMax = KeySteps.RowsOnThreadMax;
+
+    /// <summary>Returns the region for the followers of a parent that was located; null if the transaction knows none.</summary>
+    /// <remarks>A trigger may log the deletion of a parent. The log then goes where the parent was.</remarks>
+    public static string? RegionOf(TransactionState transaction, WantedParent parent) =>
+        (ParentReads.PlaceOf(transaction, parent) ?? parent.Places.Where(transaction.Writes.ContainsKey).Cast<Key?>().FirstOrDefault())
+            is { } place ? parent.RegionOf(place) : null;
+
+    /// <summary>Moves the written rows to their parents, and followers to the written rows. Returns null if that is done.</summary>
+    public ValueTask<ForeignKeyFault?> RunAsync(RequestState scope, TransactionState transaction) =>
+        transaction.Writes.Unchecked.Exists(TenantWrite.IsOfTenants) ? new(RunAsync(scope, transaction, isEarly: false)) : default;
+
+    /// <summary>Does the same before all writes are known, so a parent may be missing. The rows must be placed again afterwards.</summary>
+    public ValueTask<ForeignKeyFault?> PlaceEarlyAsync(RequestState scope, TransactionState transaction) =>
+        transaction.Writes.Unchecked.Exists(TenantWrite.IsOfTenants) ? new(RunAsync(scope, transaction, isEarly: true)) : default;
+
+    // Each round follows the moves of the one before.
+    private async Task<ForeignKeyFault?> RunAsync(RequestState scope, TransactionState transaction, bool isEarly)
+    {
+        var (written, fault) = (transaction.Writes.Unchecked, default(ForeignKeyFault));
+        for (var depth = 0; fault is null && !transaction.Writes.Unchecked.IsEmpty && !IsCutShort(depth); depth++)
+        {
+            var writes = transaction.Writes;
+            var tables = await core.RunAsync(writes.Unchecked.Count > RowsOnThreadMax, () => TenantWrite.Of(writes));
+            transaction.Writes = writes.With([]);
+            fault = depth > GeoLimits.CascadeDepthMax ? ForeignKeyFault.TooDeep(writes.Unchecked[0].Cause) : null;
+            foreach (var rows in depth == 0 ? tables : [])
+            {
+                fault ??= await JoinParentsAsync(scope, transaction, rows, isEarly);
+            }
+
+            foreach (var rows in tables)
+            {
+                fault ??= await FetchFollowersAsync(scope, transaction, rows);
+            }
+        }
+
+        transaction.Writes = transaction.Writes.With(written);
+        return fault;
+
+        static bool IsCutShort(int depth) => depth > 0 && PlantedBug.Is(BugMovesOneLevel);
+    }
+
+    private async Task<ForeignKeyFault?> JoinParentsAsync(
+        RequestState scope, TransactionState transaction, TenantWrite[] rows, bool isEarly)
+    {
+        var table = rows[0].Table;
+        if (RowLayout.Of(table).References.Following is not { } spec || PlantedBug.Is(BugIgnoresParent))
+        {
+            return null;
+        }
+
+        if (ForeignKey.Of(scope.View, table, spec) is not { } key)
+        {
+            return new(GatewayServices.Outdated);
+        }
+
+        var isLarge = rows.Length > RowsOnThreadMax;
+        var placement = await core.RunAsync(isLarge, () => new FollowerPlacement(key, rows) { MayLackParents = isEarly });
+        if (await steps.Parents.LocateAsync(scope, transaction, placement.Parents) is { } unread)
+        {
+            return unread;
+        }
+
+        var (moves, refusal) = await core.RunAsync(isLarge, () => placement.Decide(transaction));
+        return refusal ?? await MoveAsync(scope, transaction, key, moves);
+    }
+
+    private async Task<ForeignKeyFault?> FetchFollowersAsync(RequestState scope, TransactionState transaction, TenantWrite[] rows)
+    {
+        var table = rows[0].Table;
+        foreach (var key in RowLayout.Of(table).References.HasFollowers ? ForeignKey.AllTo(scope.View, table) : [])
+        {
+            var searches = await core.RunAsync(rows.Length > RowsOnThreadMax, () => FollowerSearch.Of(key, rows, transaction.Writes));
+            foreach (var search in searches)
+            {
+                if (await FetchAsync(scope, transaction, key, search) is { } fault)
+                {
+                    return fault;
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<ForeignKeyFault?> FetchAsync(RequestState scope, TransactionState transaction, ForeignKey key, FollowerSearch search)
+    {
+        if (await KeySteps.LockAsync(scope, transaction, key, search.Parents) is { } unlocked)
+        {
+            return unlocked;
+        }
+
+        var rowsMax = transaction.Limits.RowsMax;
+        var (found, error) = await steps.Children.FindAsync(
+            scope, transaction, key, search.Parents, rowsMax + 1, needsWholeRows: false, search.From);
+        if ((error ?? (found.Count > rowsMax ? KeySteps.TooManyRows(transaction) : null)) is { } unread)
+        {
+            return ForeignKeyFault.Of(key, unread, search.Parents[0].Cause);
+        }
+
+        return await MoveAsync(scope, transaction, key, found.ConvertAll(row => new FollowerMove(row.Key, search.To, row.Parent.Cause)));
+    }
+
+    private async Task<ForeignKeyFault?> MoveAsync(
+        RequestState scope, TransactionState transaction, ForeignKey key, List<FollowerMove> moves)
+    {
+        foreach (var (step, some) in moves.Chunk(FollowerMove.RowsPerStep).Index())
+        {
+            // Replicas of this node answer at once. Without a pause, all steps would be one piece of work.
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            var writes = new StepWrite[some.Length];
+            for (var i = 0; i < writes.Length; i++)
+            {
+                if (some[i].TryMap(key.Child, out writes[i]) is { } invalid)
+                {
+                    return ForeignKeyFault.Of(key, invalid, some[i].Cause);
+                }
+            }
+
+            var fault = await steps.Writer.WriteAsync(scope, transaction, writes, some[0].Region);
+            if (fault?.Refusal is { Reason: RefusalReason.NotUnique } duplicate)
+            {
+                return new(RowWrites.Refusal(key.Child, duplicate), some[duplicate.Position].Cause);
+            }
+
+            if ((fault?.Error ?? transaction.Limits.Check(transaction.Writes)) is { } refused)
+            {
+                return ForeignKeyFault.Of(key, refused, (fault?.WriteIn(writes) ?? writes[0]).Cause!.Value);
+            }
+        }
+
+        return null;
+    }
+}

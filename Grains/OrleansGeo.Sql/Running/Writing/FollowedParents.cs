@@ -1,0 +1,59 @@
+using OrleansGeo.Sql.Catalog;
+using OrleansGeo.Sql.Reading;
+
+namespace OrleansGeo.Sql.Running;
+
+/// <summary>
+/// Finds the parents of the rows that a statement reads or writes in a following table. Each parent is given by the values of its key. Runs
+/// on the gateway's thread, and throws a <see cref="StoreFailedException"/> for an error.
+/// </summary>
+internal sealed class FollowedParents(GatewayServices core, RowServices rows, RequestState scope, TransactionState transaction)
+{
+    /// <summary>True to end with a <see cref="RowsElsewhereException"/> if the parents were in one other region before.</summary>
+    public bool MayLeave { get; init; }
+
+    /// <summary>Returns the region for each of some new rows, or null if its parent is missing. The parents must stay there.</summary>
+    public async Task<string?[]> LocateAsync(TableDescriptor table, List<Datum[]> keys)
+    {
+        var key = ForeignKey.Of(scope.View, table, RowLayout.Of(table).References.Following!)
+            ?? throw new StoreFailedException(GatewayServices.Outdated);
+        var ofRows = await core.RunAsync(keys.Count > KeySteps.RowsOnThreadMax, () => keys.ConvertAll(one => WantedParent.Of(key, one)));
+        List<WantedParent> parents = [.. ofRows.OfType<WantedParent>().DistinctBy(static parent => parent.Places.FirstOrDefault())];
+        await LeaveIfElsewhereAsync(parents);
+        Check((await new ParentReads(core, rows.TransactionReads).LocateAsync(scope, transaction, parents))?.Whole);
+        foreach (var parent in parents)
+        {
+            if (ParentReads.PlaceOf(transaction, parent) is { } place)
+            {
+                core.ParentHints.Note(parent, place);
+            }
+        }
+
+        return [.. ofRows.Select(parent => parent is null ? null : RowFollowing.RegionOf(transaction, parent))];
+    }
+
+    /// <inheritdoc cref="IStoreReads.FindRegionAsync"/>
+    public async Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> keys)
+    {
+        if (TenantReads.KeyOf(scope.View, table) is not { } key)
+        {
+            return null;
+        }
+
+        WantedParent[] parents = [.. keys.Select(one => WantedParent.Of(key, one)!)];
+        await LeaveIfElsewhereAsync(parents);
+        var (region, error) = await new TenantReads(core, new(core, rows.TransactionReads), transaction).FindRegionAsync(scope, parents);
+        Check(error);
+        return region;
+    }
+
+    private static void Check(GeoError? error) => SqlErrors.ThrowIf(error is null ? null : RowErrors.OfRefusal(error));
+
+    private async ValueTask LeaveIfElsewhereAsync(IReadOnlyList<WantedParent> parents)
+    {
+        if (MayLeave && await core.ParentHints.FindHomeAsync(scope, parents) is { } home)
+        {
+            throw new RowsElsewhereException(home);
+        }
+    }
+}
