@@ -15,6 +15,7 @@ internal sealed class RowServices
         (Removal, Idempotency) = (new(core, TransactionReads, Resolver, Reads), new(core.Host.Time));
         var planned = new PlannedRequests(core, TransactionReads, Resolver, Reads);
         Lookup = new(core, Resolver.Recovery, planned);
+        core.Sequences.Grants = new(core, TransactionReads, Resolver);
         AddReads(core, handlers);
         AddWrites(core, handlers, planned);
     }

@@ -32,7 +32,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableDescriptor tabl
     private const int UncalledId = 3;
 
     // Otherwise every insert into a table that is regional by row would ask one region.
-    public const int RegionalBlock = 256;
+    public const int RegionalBlock = KeyBlock.Size;
 
     private const int BlockMax = 10_000;
     private const int ExactAdvancesMax = 3;

@@ -4,7 +4,8 @@ namespace OrleansGeo.Localities;
 /// Hands out the values of sequences on one node. One call asks for the values of all callers that are waiting. Unless the sequence has a
 /// cache, it takes no more than they need, from the <see cref="SequenceReservations"/> of the counter's leaseholder. So a value is above
 /// all that any node has handed out before the call. For a table that is regional by row, the next block of the cache is taken in the
-/// background when half of a block is left.
+/// background, and the node keeps a reserve that grows with its use. If the values are keys, it first asks for their
+/// <see cref="KeyBlockGrants"/>.
 /// </summary>
 internal sealed class Sequences(GatewayServices core)
 {
@@ -19,10 +20,14 @@ internal sealed class Sequences(GatewayServices core)
 
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan s_aheadTimeout = TimeSpan.FromSeconds(6);
+
     // The other statements of a transaction take their values first. Its commit then takes longer than the renewal.
     private static readonly TimeSpan s_renewalDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<Key, Supply> _supplies = [];
+
+    public KeyBlockGrants Grants { get; set; } = null!;
 
     /// <summary>Takes the next values of the sequence of a column. They are not given back if the request fails.</summary>
     public async Task<(long[]? Values, GeoError? Error)> NextAsync(RequestState scope, TableDescriptor table, int position, int count)
@@ -192,10 +197,10 @@ internal sealed class Sequences(GatewayServices core)
 
     private async Task<GeoError?> TakeAheadAsync(Supply supply)
     {
-        var scope = core.Host.NewRequest(s_peerTimeout);
+        var scope = core.Host.NewRequest(s_aheadTimeout);
         scope.AddTable(supply.Counter.Table);
         supply.IsTakingAhead = true;
-        var error = await RefillAsync(scope, supply, supply.Counter, supply.Counter.Block, mustStayHere: false);
+        var error = await RefillAsync(scope, supply, supply.Counter, supply.Reserve - supply.Values.Count, mustStayHere: false);
         supply.IsTakingAhead = false;
         return error;
     }
@@ -227,6 +232,10 @@ internal sealed class Sequences(GatewayServices core)
         {
             (next, error) = await core.Reservations.TakeAsync(scope, counter, count);
         }
+        else if (KeyBlockGrants.AreWanted(counter))
+        {
+            (next, count, error) = await TakeBlocksAsync(scope, counter, count);
+        }
         else
         {
             (next, error) = await counter.TakeAsync(scope, count);
@@ -239,6 +248,27 @@ internal sealed class Sequences(GatewayServices core)
 
         supply.HasReachedEnd = error is null && !counter.Holds(next + ((decimal)count * counter.Sequence.Increment));
         return error?.Kind == GeoErrorKind.OutcomeUnknown ? s_late : error;
+    }
+
+    // After a setval, one more write lets the counter end with a block again. Its values are lost if another node was first.
+    private async Task<(decimal First, int Count, GeoError? Error)> TakeBlocksAsync(RequestState scope, SequenceCounter counter, int count)
+    {
+        count += RestOfBlock(count);
+        var (first, error) = await counter.TakeAsync(scope, count);
+        if (error is null && RestOfBlock(first + count - 1) is > 0 and var rest
+            && await counter.TakeAsync(scope, rest) is (var next, null) && next == first + count)
+        {
+            count += rest;
+        }
+
+        if (error is null && counter.ValuesFrom(first, count).ToArray() is [var lowest, .., var highest] && highest - lowest < count)
+        {
+            await Grants.TryAsync(scope, counter.Table, lowest, highest);
+        }
+
+        return (first, count, error);
+
+        static int RestOfBlock(decimal last) => (int)((KeyBlock.Size - (last % KeyBlock.Size)) % KeyBlock.Size);
     }
 
     // Returns false if this node must take the values itself. The leaseholder reports no error, so this node meets it again.
@@ -285,6 +315,11 @@ internal sealed class Sequences(GatewayServices core)
     /// <summary>The values of a sequence that this node has taken and not handed out, and the callers that wait for more.</summary>
     private sealed class Supply(SequenceCounter counter, int schemaVersion)
     {
+        private const int ReservePerUse = 8;
+        private const int ReserveMax = 16_384;
+
+        private long _used;
+
         public SequenceCounter Counter => counter;
 
         public int SchemaVersion => schemaVersion;
@@ -302,8 +337,16 @@ internal sealed class Sequences(GatewayServices core)
 
         public bool HasReachedEnd { get; set; }
 
-        public bool RunsLow => counter.IsTakenAhead && !HasReachedEnd && 2 * Values.Count < counter.Block;
+        /// <summary>The values that it wants to have for a time without the counter. A small type cannot spare many.</summary>
+        public int Reserve => (int)Math.Max(
+            counter.Block * 2 / 3, counter.Block < KeyBlock.Size ? 0 : Math.Min(ReservePerUse * _used, Math.Min(ReserveMax, counter.Max >> 12)));
 
-        public long[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Values.Dequeue())];
+        public bool RunsLow => counter.IsTakenAhead && !HasReachedEnd && 4 * Values.Count < 3 * Reserve;
+
+        public long[] Take(int count)
+        {
+            _used += count;
+            return [.. Enumerable.Range(0, count).Select(_ => Values.Dequeue())];
+        }
     }
 }

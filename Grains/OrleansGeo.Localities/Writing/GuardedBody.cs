@@ -24,6 +24,7 @@ internal sealed class GuardedBody : ITransactionBody
         GatewayServices core, TransactionReads transactionReads, WritePlan plan, IReadOnlyDictionary<Key, FoundValue> found,
         HlcTimestamp foundAt, TransactionState? enforced = null)
     {
+        Invariant.Holds(enforced is not { UsesKeyBlocks: true });
         (_transactionReads, Plan, _found, _foundAt, _freshMs) = (transactionReads, plan, found, foundAt, core.Host.ClosedTargetMs / 2);
         ReadOnlyKeys = [.. plan.Checks.Select(static check => check.Key).Except(plan.Keys)];
         (Spans, _scannedAt) = (enforced?.SpansToCommit() ?? [], enforced?.ReadAt ?? HlcTimestamp.Zero);

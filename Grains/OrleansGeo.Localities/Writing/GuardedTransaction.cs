@@ -58,6 +58,12 @@ internal sealed class GuardedTransaction(string database, TransactionLimits limi
             fault = fault?.Cause is null ? fault : fault with { Cause = 0 };
         }
 
+        if (fault is null && State.UsesKeyBlocks
+            && await new KeyBlockReads(core, new(core, transactionReads), scope, State).SettleAsync() is { } unsettled)
+        {
+            fault = new(unsettled);
+        }
+
         if (fault is null)
         {
             return (true, null);

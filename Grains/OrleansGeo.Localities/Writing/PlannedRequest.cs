@@ -123,9 +123,9 @@ internal sealed class PlannedRequest
     /// <summary>It writes nothing.</summary>
     public bool IsRead => _writes.Length == 0;
 
-    /// <summary>Its writes may depend on index entries, which only a plan can name.</summary>
-    public bool HasUniqueIndexes =>
-        Array.Exists(_writes, static write => write.Row.Table.Spec.Indexes.Any(static index => index.Unique));
+    /// <summary>Its writes may depend on index entries or on the markers of key blocks, which only a plan can name.</summary>
+    public bool NeedsEntries => Array.Exists(_writes, static write =>
+        write.Row.Table.Spec.Indexes.Any(static index => index.Unique) || KeyBlock.AreUsedBy(RowLayout.Of(write.Row.Table)));
 
     /// <summary>Foreign keys must be enforced for its writes.</summary>
     public bool TouchesReferences => Writes.Any(static one => RowLayout.Of(one.Step.Row.Table).References.IsTouchedBy(one.Given));

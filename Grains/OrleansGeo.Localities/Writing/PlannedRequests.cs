@@ -334,7 +334,7 @@ internal sealed partial class PlannedRequests(
         {
             // The index entries of a row may be known only once the row was read.
             RequestPlan? plan = null;
-            if (request.HasUniqueIndexes)
+            if (request.NeedsEntries)
             {
                 plan = await PlanAsync(request, found, origin);
             }

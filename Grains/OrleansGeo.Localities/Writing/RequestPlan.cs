@@ -150,8 +150,10 @@ internal sealed class RequestPlan
         if (fault is null && !planner.AreEntriesTooLarge)
         {
             GuardAbsentPlaces();
-            _needed = [.. planner.NeededEntries()];
+            var state = Transaction.State;
+            _needed = [.. planner.NeededEntries(), .. state.KeyBlocks.NeededMarkers(state, _origin.Home)];
             fault = planner.EntryFault ?? Transaction.ApplyEntries(planner, _needed, _found);
+            state.KeyBlocks.Revoke(state, _origin.Home, _found);
         }
 
         var isTooLarge = planner.AreEntriesTooLarge || LogEntryLimit.IsExceeded(Transaction.State.Writes.Bytes);

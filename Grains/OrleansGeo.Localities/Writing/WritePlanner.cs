@@ -211,6 +211,11 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
             KeepsStamp = keepsStamp,
         };
         var target = after is null ? place : step.RegionPlace(after) ?? place;
+        if (after is not null && target != here?.Key && KeyBlock.AreUsedBy(RowLayout.Of(row.Table)))
+        {
+            transaction.KeyBlocks.NoteArrival(row, target, here?.Key);
+        }
+
         all = all.With(target, written);
         transaction.Writes = target == place || here is null ? all : all.With(place, written with { Value = null, Order = all.NextOrder });
         return null;

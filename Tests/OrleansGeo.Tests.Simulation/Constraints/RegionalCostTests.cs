@@ -98,10 +98,11 @@ public sealed class RegionalCostTests
         Assert.Equal((null, 0, "0"), (answer.Error, answer.Meta.RoundTrips, _story.Host.Query(Home, "SELECT count(*) FROM stops").Text()));
     }
 
-    // An identity does not make a key unique, because clients may give their own values. So other regions are asked for such a key.
+    // Clients may give their own values to an identity. Only if it is the whole key does a region get the grants of its values.
     [Theory]
     [InlineData("region, id", 0)]
-    [InlineData("id", 1)]
+    [InlineData("id", 0)]
+    [InlineData("id, n", 1)]
     public void Identities_cost_no_round_trip_after_the_first_insert_of_a_node(string key, int trips)
     {
         const string Insert = "INSERT INTO orders (n) SELECT generate_series(1, 70)";

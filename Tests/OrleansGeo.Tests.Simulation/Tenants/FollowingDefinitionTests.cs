@@ -155,8 +155,9 @@ public sealed class FollowingDefinitionTests
     {
         _story.Run(East, Notes);
         _story.Run(East, "ALTER TABLE notes SET LOCALITY REGIONAL BY ROW");
-        var session = _story.Sessions.Begin(Europe, "REPEATABLE READ", "SELECT count(*) FROM items");
+        var session = _story.Sessions.Begin(Europe, "REPEATABLE READ READ ONLY", "SELECT count(*) FROM items");
         _story.Run(East, Follow);
+        _story.Host.RunFor(3_000);
 
         var count = _story.Sessions.Send(session, "SELECT count(*) FROM notes WHERE tenant = 2");
 

@@ -19,7 +19,7 @@ internal sealed class OpenBody : ITransactionBody
     public OpenBody(GatewayServices core, OpenReads reads, TransactionState transaction, Key? anchor = null)
     {
         (_core, _reads, _transaction) = (core, reads, transaction);
-        Invariant.Holds(transaction.Writes is { Unchecked.IsEmpty: true, Deferred.Pending.IsEmpty: true });
+        Invariant.Holds(transaction is { Writes: { Unchecked.IsEmpty: true, Deferred.Pending.IsEmpty: true }, UsesKeyBlocks: false });
         Plan = transaction.Plan(anchor);
         References = ReferenceChecks.Of(transaction, Plan.Keys);
         ReadOnlyKeys = Plan.KeyCount == Plan.Keys.Length ? [] : [.. Plan.Checks.Select(static check => check.Key).Except(Plan.Keys)];

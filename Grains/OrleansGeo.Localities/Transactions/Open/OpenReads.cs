@@ -25,8 +25,10 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     private const int RoundsMax = 16;
 
     /// <summary>Reads stored rows by key, at the transaction's timestamp. They are added to the transaction's reads.</summary>
+    /// <remarks>With <c>isNewest</c>, the timestamp moves up to their newest versions, as for the first read of a range.</remarks>
     public async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
-        RequestState scope, TransactionState transaction, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows)
+        RequestState scope, TransactionState transaction, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows,
+        bool isNewest = false)
     {
         var (found, unknown, added) = (new Dictionary<Key, FoundValue>(rows.Count), default(List<Key>), 0);
         foreach (var (key, _) in rows)
@@ -50,7 +52,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         if (unknown is not null)
         {
             unknown.Sort();
-            var (stored, error) = await ReadStoredAsync(scope, transaction, [.. unknown]);
+            var (stored, error) = await ReadStoredAsync(scope, transaction, [.. unknown], isNewest);
             if (stored is null)
             {
                 return (null, error);
@@ -218,12 +220,13 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
     /// <summary>Reads stored rows at the transaction's timestamp, without adding them to its reads.</summary>
     public async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadStoredAsync(
-        RequestState scope, TransactionState transaction, Key[] keys)
+        RequestState scope, TransactionState transaction, Key[] keys, bool isNewest = false)
     {
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
             var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Whole.Session);
-            var read = await ReadRangesAsync(scope, transaction, keys, at, transaction.FirstReads.IgnoredAbove);
+            var read = await ReadRangesAsync(
+                scope, transaction, keys, at, isNewest ? static _ => HlcTimestamp.Max : transaction.FirstReads.IgnoredAbove);
             if (read.Error is { } unread)
             {
                 return (null, unread);

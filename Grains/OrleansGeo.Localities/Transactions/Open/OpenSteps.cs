@@ -231,6 +231,11 @@ internal sealed class OpenSteps(
             return Fail(scope, fault.Whole);
         }
 
+        if (transaction.UsesKeyBlocks && await new KeyBlockReads(core, _reads, scope, transaction).SettleAsync() is { } unsettled)
+        {
+            return Fail(scope, unsettled);
+        }
+
         // A commit that is in doubt must be found again, so its anchor stays.
         var body = new OpenBody(core, _reads, transaction, transaction.Anchor);
         if (transaction is { Anchor: null, IsInDoubt: false } && !body.Plan.Writes.IsEmpty

@@ -22,6 +22,7 @@ internal sealed class TransactionState
 
     private readonly TransactionBegin _begin;
     private readonly List<TransactionSavepoint> _savepoints = [];
+    private KeyBlockUse? _keyBlocks;
 
     public TransactionState(TransactionHandle handle, string database, TransactionBegin begin)
     {
@@ -112,6 +113,11 @@ internal sealed class TransactionState
     /// <summary>Null unless it both takes random keys as free and answers its client before the commit.</summary>
     public RandomKeys? RandomKeys { get; set; }
 
+    public KeyBlockUse KeyBlocks => _keyBlocks ??= new();
+
+    /// <summary>True if it must not commit before <see cref="KeyBlockReads.SettleAsync"/>.</summary>
+    public bool UsesKeyBlocks => _keyBlocks is { IsEmpty: false };
+
     /// <summary>Null unless it reads at a timestamp that newer versions do not move, and takes no locks before its commit.</summary>
     public NearbyReads? Nearby { get; set; }
 
@@ -121,7 +127,7 @@ internal sealed class TransactionState
     /// <summary>The estimated memory of all its keys and values.</summary>
     public long Bytes =>
         Reads.Bytes + FirstReads.Bytes + Parents.Bytes + Writes.HeapBytes + Writes.Deferred.Bytes + (RandomKeys?.Bytes ?? 0)
-        + Savepoints.Bytes;
+        + Savepoints.Bytes + (_keyBlocks?.Bytes ?? 0);
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
     public WriteMark Mark => new(Writes, Parents.Count, Definitions, Databases) { ChildSearches = ChildSearches, Truncated = Truncated };
@@ -143,7 +149,7 @@ internal sealed class TransactionState
         Reads.Clear();
         FirstReads.Clear();
         _savepoints.Clear();
-        (Writes, Parents, ChildSearches, RandomKeys) = (WriteBuffer.Empty, new(), [], null);
+        (Writes, Parents, ChildSearches, RandomKeys, _keyBlocks) = (WriteBuffer.Empty, new(), [], null, null);
     }
 
     /// <summary>

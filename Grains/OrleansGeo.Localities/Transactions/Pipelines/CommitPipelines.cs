@@ -89,7 +89,7 @@ internal sealed class CommitPipelines(GatewayServices core)
     private WritePlan? PlanIfSafe(TransactionState transaction, LockHolder holder)
     {
         var isSafe = HasOnlyLockedReads(transaction) && transaction.Reads.ExpiresAt == HlcTimestamp.Max
-            && transaction is { Reads.HasAssumed: false, Fence: null, Nearby: null }
+            && transaction is { Reads.HasAssumed: false, Fence: null, Nearby: null, UsesKeyBlocks: false }
             && ReferenceChecks.Of(transaction, transaction.Reads.Rows.Keys) is null
             && transaction.RandomKeys is not { HasShown: true } && holder.Locks.CountOf(LockStrength.KeyShare) == 0
             && transaction.Reads.Rows.Keys.All(transaction.IsCheckedByWrite);

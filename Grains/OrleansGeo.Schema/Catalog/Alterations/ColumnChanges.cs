@@ -48,7 +48,7 @@ internal static class ColumnChanges
         var next = column with
         {
             Sequence = set.Sequence,
-            SequenceGeneration = column.SequenceGeneration + (column.Sequence is null && set.Sequence is not null ? 1 : 0),
+            SequenceGeneration = column.SequenceGeneration + ((column.Sequence is null) == (set.Sequence is null) ? 0 : 1),
             SequenceRestart = set.Sequence is null ? null : column.SequenceRestart,
         };
         var isSame = set.Sequence is { Kind: var kind } && (kind == SequenceKind.Serial) == (column.Sequence?.Kind == SequenceKind.Serial);

@@ -148,6 +148,7 @@ internal static class NewTables
     private static void RecommendUuid(TableSpec table, ForeignKeySyntax? follows, List<string> notices)
     {
         if (table.Columns.FirstOrDefault(column => column.Sequence is not null && table.PrimaryKey.Contains(column.Name)) is { } numbered
+            && !(table.PrimaryKey.Length == 1 && numbered.Sequence is { Increment: 1, Cache: null or >= KeyBlock.Size })
             && !table.PrimaryKey.Contains(((TableLocality.RegionalByRow)table.Locality).Column)
             && follows?.Columns.All(column => table.PrimaryKey.Contains(column.Text)) != true)
         {

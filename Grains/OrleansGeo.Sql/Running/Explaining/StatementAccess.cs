@@ -31,7 +31,12 @@ internal sealed class StatementAccess
         var writes = MergeNode.Expand(nodes).OfType<WriteNode>().ToList();
         Written = [.. writes.SelectMany(WrittenBy).Distinct()];
         Searched = [.. writes.Where(MustSearchAllRegions).SelectMany(static write => PlacesOf(InfoOf(write).Partitions))];
+        MayStayInOneRegion = Tables.Any(static table => RowLayout.Of(table).References.Following is not null)
+            || writes.Exists(static write => write is InsertNode && KeyBlock.AreUsedBy(RowLayout.Of(InfoOf(write))));
     }
+
+    /// <summary>True if stored parents or grants may show that fewer partitions are needed.</summary>
+    public bool MayStayInOneRegion { get; }
 
     public ImmutableArray<TableDescriptor> Tables { get; }
 

@@ -31,7 +31,8 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
         return new(region, cost.RoundTrips, cost.Ms, cost.Steps)
         {
             GrowsWithRows = access.Reads.Any(read => read.IsRepeated && IsFar(read, region)),
-            MayBeLower = access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 }),
+            MayBeLower = access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 })
+                || (cost.RoundTrips > 0 && access.MayStayInOneRegion),
         };
     }
 

@@ -20,6 +20,7 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
             SqlErrors.ThrowIf(await random.ReadShownAsync(_core, sql.Drafts.Reads, scope, _state));
         }
 
+        SqlErrors.ThrowIf(await new KeyBlockReads(_core, sql.Drafts.Reads, scope, _state).ConfirmGrantsAsync());
         var unrefreshed = await _core.Host.ScanBesideAsync(() => _state.Reads.Rows
             .Where(row => isClosed(row.Key) && (row.Value.IsAssumed || _state.Reads.LockedRows.Contains(row.Key)))
             .Select(static row => row.Key).Order().ToArray());

@@ -93,6 +93,11 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
             error = await random.ReadShownAsync(core, new(core, rows.TransactionReads), part, state);
         }
 
+        if (error is null && state.UsesKeyBlocks)
+        {
+            error = await new KeyBlockReads(core, new(core, rows.TransactionReads), part, state).SettleAsync();
+        }
+
         if (error is not null)
         {
             return (default, [], error);

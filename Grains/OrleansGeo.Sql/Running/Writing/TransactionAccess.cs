@@ -247,6 +247,12 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
             LeaveIfElsewhere(writes[0].Row.Table, PlacesOf(writes));
         }
 
+        if (KeyBlock.AreUsedBy(RowLayout.Of(writes[0].Row.Table)))
+        {
+            (writes, var unread) = await new KeyBlockReads(_core, _reads, _scope, _state).NarrowAsync(writes);
+            Check(unread);
+        }
+
         if (Locks is not null && await Locks.LockRowsAsync(_scope, writes, _caller) is { } notLocked)
         {
             throw RefusalOf(notLocked, write: null);

@@ -1,0 +1,97 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>Reads the grants and markers for the <see cref="KeyBlockUse"/> of a transaction. It needs their newest versions.</summary>
+internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, RequestState scope, TransactionState transaction)
+{
+    /// <summary>Test builds only: the commit does not check that the grants on which it relies still hold.</summary>
+    public const string BugTrustsGrant = "key-blocks.trusts-grant";
+
+    /// <summary>Test builds only: a grant also counts after a change of its table, such as a new region.</summary>
+    public const string BugIgnoresVersion = "key-blocks.ignores-version";
+
+    private string Near => core.Host.Self.Region;
+
+    /// <summary>Limits the inserts among the writes to one table to the region of this node, if that has the grants of their keys.</summary>
+    public async Task<(StepWrite[] Writes, GeoError? Error)> NarrowAsync(StepWrite[] writes)
+    {
+        var table = writes[0].Row.Table;
+        if (table.PartitionIn(Near)?.Id is not { } partition || !Array.Exists(writes, IsNewHere))
+        {
+            return (writes, null);
+        }
+
+        Key[] keys = [.. writes.Where(IsNewHere).Select(write => KeyBlock.Of(write.Row).GrantIn(partition)).Distinct().Order()];
+        var (grants, error) = await reads.ReadStoredAsync(scope, transaction, keys, isNewest: true);
+        return (grants is null ? writes : Array.ConvertAll(writes, Narrow), error);
+
+        StepWrite Narrow(StepWrite write)
+        {
+            if (!IsNewHere(write) || !Holds(grants, write.Row, partition))
+            {
+                return write;
+            }
+
+            transaction.KeyBlocks.Granted.Add((write.Row, partition));
+            return write with { Row = write.Row.OnlyIn(Near) };
+        }
+    }
+
+    /// <summary>Call it before the commit. Returns null, or the error that prevents it.</summary>
+    public async Task<GeoError?> SettleAsync()
+    {
+        if (await ConfirmGrantsAsync() is { } taken)
+        {
+            return taken;
+        }
+
+        var needed = transaction.KeyBlocks.NeededMarkers(transaction, Near).Select(static one => (one.Key, one.Table, one.Row));
+        var (markers, error) = await ReadAsync(needed);
+        if (markers is not null)
+        {
+            transaction.KeyBlocks.Revoke(transaction, Near, markers);
+        }
+
+        return error;
+    }
+
+    /// <summary>Does the first half of that. Where a grant has ended, it asks the other regions after all.</summary>
+    public async Task<GeoError?> ConfirmGrantsAsync()
+    {
+        var rows = PlantedBug.Is(BugTrustsGrant) ? [] : transaction.KeyBlocks.Granted;
+        var (grants, error) = await ReadAsync(
+            rows.Select(static one => (KeyBlock.Of(one.Row).GrantIn(one.Partition), one.Row.Table, one.Row.Key)));
+        if (grants is null)
+        {
+            return error;
+        }
+
+        (var others, error) = await ReadAsync(
+            from one in rows
+            where !Holds(grants, one.Row, one.Partition)
+            from place in one.Row.Places
+            where TableKeys.TableOf(place.Span) != one.Partition
+            select (place, one.Row.Table, one.Row.Key));
+        if (others?.Values.Where(static found => found.Value is not null).MinBy(static found => found.Key) is { } row)
+        {
+            return OpenTransactionErrors.RowChanged(core.View, transaction, row.Key);
+        }
+
+        transaction.KeyBlocks.Granted.RemoveAll(_ => error is null);
+        return error;
+    }
+
+    private static bool Holds(Dictionary<Key, FoundValue> grants, RowLocations row, long partition) =>
+        KeyBlock.Decode(grants[KeyBlock.Of(row).GrantIn(partition)]) is { } version
+        && (version == row.Table.SchemaVersion || PlantedBug.Is(BugIgnoresVersion));
+
+    // The transaction itself may have the key in another region.
+    private bool IsNewHere(StepWrite write) =>
+        write is { Write.Kind: WriteKind.Insert, Row.HasSeveralPlaces: true } && write.Regional!.Home?.Region == Near
+        && !write.Row.Places.Any(transaction.Writes.ContainsKey);
+
+    private ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
+        IEnumerable<(Key Place, TableDescriptor Table, ImmutableArray<Datum> Row)> keys) => reads.ReadAsync(
+            scope, transaction,
+            keys.DistinctBy(static one => one.Place).ToDictionary(static one => one.Place, static one => (one.Table.Spec.Name, one.Row)),
+            isNewest: true);
+}
