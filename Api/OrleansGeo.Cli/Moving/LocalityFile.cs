@@ -49,6 +49,13 @@ internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string
                     $"{path}, line {index + 1}: write SCHEMA.TABLE and a locality, such as 'public.prices GLOBAL', without a semicolon");
             }
 
+            // The tables are copied and changed in any order, so a row could arrive before its parent.
+            if (words.Skip(6).SkipLast(1).Contains("FOLLOWS", StringComparer.OrdinalIgnoreCase))
+            {
+                throw CommandFailedException.Usage(
+                    $"{path}, line {index + 1}: a move cannot use FOLLOWS; add that clause with ALTER TABLE after the move has finished");
+            }
+
             // Keywords are single words here, so that the rule for regions is found in any spelling.
             var isByRow = words.Count > 7 && $"{string.Join(' ', words[3..7])} ".Equals(ByRow, StringComparison.OrdinalIgnoreCase);
             var locality = isByRow ? ByRow + line[pieces[7].Start..pieces[^1].End] : line[pieces[3].Start..pieces[^1].End];

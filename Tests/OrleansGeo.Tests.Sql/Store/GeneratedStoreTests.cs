@@ -13,13 +13,13 @@ public sealed class GeneratedStoreTests(PostgresTranscriptTests.Server server, I
 {
     private const string Settings = "SET statement_timeout = '5s'; SET synchronous_commit = off";
 
-    public static TheoryData<string> Localities => [.. TableLocalities.All];
+    public static TheoryData<string> Localities => [.. TableLocalities.All, TableLocalities.Following];
 
     [Fact]
     public void Queries_give_the_results_of_tables_in_memory() =>
         CompareQueries(TableLocalities.Mixed, seeds: 1, queriesPerStage: 16, CreateInMemory);
 
-    // Six localities with 42 seeds and three stages of 134 queries on average are 101,304 queries.
+    // Each locality has 42 seeds, and three stages of 134 queries on average.
     [Theory]
     [Long]
     [MemberData(nameof(Localities))]

@@ -15,13 +15,14 @@ internal sealed class QueryRun
     private readonly RandomQueries _queries;
     private readonly TypedWrites _writes;
     private readonly SimulatedStore _store;
+    private readonly TenantParents _parents;
     private readonly Func<string, List<string>> _reference;
     private (string Query, SqlCall? Call) _last;
     private bool _hasDiverged;
 
     /// <summary>Draws the tables, and creates them on both sides.</summary>
     /// <param name="seed">The seed. It gives other tables and queries for each locality.</param>
-    /// <param name="locality">One of <see cref="TableLocalities.All"/>.</param>
+    /// <param name="locality">One of the <see cref="TableLocalities"/>.</param>
     /// <param name="connect">Creates the tables in the reference, and returns the function that runs a statement there.</param>
     public QueryRun(ulong seed, string locality, Func<RandomSchema, Func<string, List<string>>> connect)
     {
@@ -30,6 +31,7 @@ internal sealed class QueryRun
         var typed = new TypedQueries(_random, _schema);
         (_queries, _writes, _reference) = (new(_random, typed), new(_random, typed), connect(_schema));
         _store = new(seed, scansInPieces: _random.Chance(0.3));
+        _parents = new(_store, _random);
         Array.ForEach(_schema.Tables, table => Create(table, locality));
     }
 
@@ -51,6 +53,7 @@ internal sealed class QueryRun
         foreach (var (stage, change) in changes.Prepend(() => { }).Index().TakeWhile(_ => !_hasDiverged))
         {
             change();
+            _parents.MoveAll();
             _store.Settle();
             _store.Setup.Add($"-- stage {stage}");
 
@@ -80,6 +83,11 @@ internal sealed class QueryRun
         foreach (var (region, rows) in table.Rows.Chunk((table.Rows.Count / 3) + 1).Index())
         {
             _store.Prepare(table.Insert(rows), node: 1 + (3 * region));
+        }
+
+        if (locality == TableLocalities.Following && rule is not null)
+        {
+            _parents.Follow(table.Name, column.Name);
         }
     }
 

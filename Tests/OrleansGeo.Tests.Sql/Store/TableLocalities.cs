@@ -20,6 +20,9 @@ internal static class TableLocalities
     /// <summary>Each table has any locality.</summary>
     public const string Mixed = "mixed";
 
+    /// <summary>A table is created by row, and later follows its <see cref="TenantParents"/>. It is not among <see cref="All"/>.</summary>
+    public const string Following = "following";
+
     public static ImmutableArray<string> All { get; } = [Regional, Global, ByRow, ByColumn, Computed, Mixed];
 
     /// <summary>Returns the statement that creates a table.</summary>
@@ -38,7 +41,7 @@ internal static class TableLocalities
             Computed when rule is var (column, values) => $"{start}, home crdb_internal_region NOT VISIBLE AS (CASE "
                 + $"WHEN {Test(column, values)} THEN 'europe-west1' WHEN {Test(column, values)} THEN 'us-west1' ELSE 'us-east1' END) STORED"
                 + ") LOCALITY REGIONAL BY ROW AS home",
-            ByRow or ByColumn or Computed => $"{start}) LOCALITY REGIONAL BY ROW",
+            ByRow or ByColumn or Computed or Following => $"{start}) LOCALITY REGIONAL BY ROW",
             _ => $"{start}) LOCALITY REGIONAL IN \"europe-west1\"",
         };
 

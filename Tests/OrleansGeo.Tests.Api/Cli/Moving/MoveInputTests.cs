@@ -96,6 +96,7 @@ public sealed class MoveInputTests : IDisposable
     [InlineData("-- none\npublic.prices", "line 2: write SCHEMA.TABLE")]
     [InlineData("public.prices GLOBAL; DROP TABLE t", "without a semicolon")]
     [InlineData("public.prices REGIONAL IN \"us", "line 1")]
+    [InlineData("public.lines REGIONAL BY ROW FOLLOWS orders (order_id)", "after the move has finished")]
     [InlineData("public.prices GLOBAL\npublic.prices REGIONAL", "line 2: an earlier line")]
     public async Task Wrong_line_of_localities_is_named(string text, string expected) => Assert.Contains(
         expected,
