@@ -58,15 +58,20 @@ internal sealed class RequiredParents
     }
 
     /// <summary>Returns the parents for one commit; null for none. The transaction itself decides about those that it writes.</summary>
-    public RequiredParents? Besides(IEnumerable<Key> written)
+    public RequiredParents? Besides(IEnumerable<Key> written, RequiredParents? further)
     {
-        if (_keys.Count == 0)
+        if (_keys.Count == 0 && further is not { Count: > 0 })
         {
             return null;
         }
 
-        var rest = new RequiredParents { SeenFrom = SeenFrom, SeenUntil = SeenUntil };
-        rest._keys.UnionWith(_keys.Except(written));
+        further ??= this;
+        var rest = new RequiredParents
+        {
+            SeenFrom = HlcTimestamp.Later(SeenFrom, further.SeenFrom),
+            SeenUntil = HlcTimestamp.Earlier(SeenUntil, further.SeenUntil),
+        };
+        rest._keys.UnionWith(_keys.Concat(further._keys).Except(written));
         return rest.Count == 0 ? null : rest;
     }
 

@@ -10,7 +10,7 @@ internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cau
     /// <summary>True if the row has a new random key, which no stored row can name.</summary>
     public bool HasRandomKey { get; init; }
 
-    /// <summary>True if the write has given a region to a row that it has not inserted.</summary>
+    /// <summary>True if the write has given a region to a row that existed before.</summary>
     public bool NamesRegion { get; init; }
 
     /// <summary>Returns the write of a row that had a stored value, or none.</summary>
@@ -35,7 +35,7 @@ internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cau
                 {
                     Replaces = write.Replaces,
                     HasRandomKey = write.HasRandomKey,
-                    NamesRegion = write is { Regional.Home: not null, Write.Kind: not WriteKind.Insert },
+                    NamesRegion = write.Regional?.Home is not null && (write.Write.Kind != WriteKind.Insert || write.Replaces is not null),
                 };
                 transaction.Writes = transaction.Writes.With(transaction.Writes.Unchecked.Add(one));
             }

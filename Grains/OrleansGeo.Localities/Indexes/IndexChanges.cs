@@ -14,7 +14,11 @@ internal readonly record struct UniquenessCheck(
 /// <param name="Table">Its table.</param>
 /// <param name="Row">The key of its row.</param>
 /// <param name="Value">Its value; null when it is removed.</param>
-internal readonly record struct EntryWrite(TableDescriptor Table, ImmutableArray<Datum> Row, byte[]? Value);
+internal readonly record struct EntryWrite(TableDescriptor Table, ImmutableArray<Datum> Row, byte[]? Value)
+{
+    /// <summary>True if no row had the entry before these changes.</summary>
+    public bool IsNew { get; init; }
+}
 
 /// <summary>
 /// Computes the changes of index entries for all rows of a request together, because one row may take a unique value that another one gives
@@ -141,7 +145,7 @@ internal sealed class IndexChanges
         }
 
         _removedNames.Add(name);
-        _writes.TryAdd(entry.Key, new(row.Table, row.Key, null));
+        _writes[entry.Key] = _writes.TryGetValue(entry.Key, out var taken) ? taken with { IsNew = false } : new(row.Table, row.Key, null);
     }
 
     private void AddEntry(
@@ -149,7 +153,7 @@ internal sealed class IndexChanges
     {
         Refusal ??= entry.CheckSize(check.Position, check.Index);
         _addedBytes += entry.Value.Length - (_writes.GetValueOrDefault(entry.Key).Value?.Length ?? 0);
-        _writes[entry.Key] = new(row.Table, row.Key, entry.Value);
+        _writes[entry.Key] = new(row.Table, row.Key, entry.Value) { IsNew = !isUnchanged && !_writes.ContainsKey(entry.Key) };
         if (!entry.IsSole || isUnchanged)
         {
             return;

@@ -12,12 +12,20 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
     private string Near => core.Host.Self.Region;
 
     /// <summary>Limits the inserts among the writes to one table to the region of this node, if that has the grants of their keys.</summary>
-    public async Task<(StepWrite[] Writes, GeoError? Error)> NarrowAsync(StepWrite[] writes)
+    /// <param name="writes">The writes.</param>
+    /// <param name="lockRows">Locks the places in this region, or null. A transaction for which that waits may end a grant.</param>
+    public async Task<(StepWrite[] Writes, GeoError? Error)> NarrowAsync(
+        StepWrite[] writes, Func<StepWrite[], ValueTask<GeoError?>>? lockRows)
     {
         var table = writes[0].Row.Table;
         if (table.PartitionIn(Near)?.Id is not { } partition || !Array.Exists(writes, IsNewHere))
         {
             return (writes, null);
+        }
+
+        if (lockRows is not null && await lockRows([.. writes.Where(IsNewHere).Select(OnlyHere)]) is { } unlocked)
+        {
+            return (writes, unlocked);
         }
 
         Key[] keys = [.. writes.Where(IsNewHere).Select(write => KeyBlock.Of(write.Row).GrantIn(partition)).Distinct().Order()];
@@ -32,8 +40,10 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
             }
 
             transaction.KeyBlocks.Granted.Add((write.Row, partition));
-            return write with { Row = write.Row.OnlyIn(Near) };
+            return OnlyHere(write);
         }
+
+        StepWrite OnlyHere(StepWrite write) => write with { Row = write.Row.OnlyIn(Near) };
     }
 
     /// <summary>Call it before the commit. Returns null, or the error that prevents it.</summary>
@@ -57,7 +67,8 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
     /// <summary>Does the first half of that. Where a grant has ended, it asks the other regions after all.</summary>
     public async Task<GeoError?> ConfirmGrantsAsync()
     {
-        var rows = PlantedBug.Is(BugTrustsGrant) ? [] : transaction.KeyBlocks.Granted;
+        var rows = transaction.KeyBlocks.Granted.FindAll(
+            one => one.Row.Places.Any(transaction.Writes.ContainsKey) && !PlantedBug.Is(BugTrustsGrant));
         var (grants, error) = await ReadAsync(
             rows.Select(static one => (KeyBlock.Of(one.Row).GrantIn(one.Partition), one.Row.Table, one.Row.Key)));
         if (grants is null)

@@ -13,11 +13,12 @@ internal sealed class KeyBlockUse
     public const string BugMoveKeepsGrant = "key-blocks.move-keeps-grant";
 
     private readonly OrderedDictionary<(long Partition, long? From, KeyBlock Block), RowLocations> _arrivals = [];
+    private bool _isSettled;
 
     /// <summary>The new rows for which no other region was asked, each with its partition.</summary>
     public List<(RowLocations Row, long Partition)> Granted { get; } = [];
 
-    public bool IsEmpty => _arrivals.Count == 0 && Granted.Count == 0;
+    public bool IsPending => (_arrivals.Count > 0 && !_isSettled) || Granted.Count > 0;
 
     /// <summary>The estimated memory.</summary>
     public long Bytes => (_arrivals.Count + Granted.Count) * 4L * HeapSize.EntryBytes;
@@ -26,8 +27,14 @@ internal sealed class KeyBlockUse
     /// <param name="row">The row.</param>
     /// <param name="place">The stored key.</param>
     /// <param name="from">The stored key that it has left; null for a new row.</param>
-    public void NoteArrival(RowLocations row, Key place, Key? from) =>
+    public void NoteArrival(RowLocations row, Key place, Key? from)
+    {
         _arrivals.TryAdd((TableKeys.TableOf(place.Span), from is { } left ? TableKeys.TableOf(left.Span) : null, KeyBlock.Of(row)), row);
+        _isSettled = false;
+    }
+
+    /// <summary>Notes that writes were undone. After a commit that has failed, these may include the deletion of a grant.</summary>
+    public void Reopen() => _isSettled = false;
 
     /// <summary>Returns the markers for <see cref="Revoke"/>.</summary>
     /// <param name="transaction">The transaction.</param>
@@ -49,7 +56,7 @@ internal sealed class KeyBlockUse
             }
         }
 
-        _arrivals.Clear();
+        _isSettled = true;
     }
 
     // Without a write in the block, the row was undone, or a large write has taken it to a table that has no grants. With a grant among the

@@ -10,7 +10,10 @@ internal sealed class FollowerPlacement
     public FollowerPlacement(ForeignKey key, TenantWrite[] rows)
     {
         var parents = new OrderedDictionary<Key, WantedParent>();
-        foreach (var row in rows.Where(row => row.Effect.HasNew(key.Columns) || row.HasMoved))
+
+        // While existing rows are gathered, one that gets another key would be missed.
+        var chosen = rows.Where(row => row.Effect.HasNew(key.Columns) || row.HasMoved || (!key.Spec.Valid && row.Effect.Before is null));
+        foreach (var row in chosen)
         {
             if (key.ParentOf(row.Effect.After) is { } values)
             {
@@ -47,7 +50,7 @@ internal sealed class FollowerPlacement
                 continue;
             }
 
-            if (row.NamesRegion && !hasNewParent)
+            if (row is { NamesRegion: true, HasMoved: true } && !hasNewParent)
             {
                 return ([], ForeignKeyFault.LeavesParent(_key, row.Effect.Cause));
             }

@@ -28,8 +28,9 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
     /// <summary>Returns the region for the followers of a parent that was located; null if the transaction knows none.</summary>
     /// <remarks>A trigger may log the deletion of a parent. The log then goes where the parent was.</remarks>
     public static string? RegionOf(TransactionState transaction, WantedParent parent) =>
-        (ParentReads.PlaceOf(transaction, parent) ?? parent.Places.Where(transaction.Writes.ContainsKey).Cast<Key?>().FirstOrDefault())
-            is { } place ? parent.RegionOf(place) : null;
+        (ParentReads.PlaceOf(transaction, parent)
+            ?? parent.Places.Where(place => transaction.Writes.Find(place) is { HasMovedAway: false }).Cast<Key?>().FirstOrDefault())
+            is { } found ? parent.RegionOf(found) : null;
 
     /// <summary>Moves the written rows to their parents, and followers to the written rows. Returns null if that is done.</summary>
     public ValueTask<ForeignKeyFault?> RunAsync(RequestState scope, TransactionState transaction) =>

@@ -2,12 +2,12 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Finds the one region that has all followers of some parents, so that a transaction reads only there. No directory is needed: if a region
-/// has the parent at a timestamp, it has all its followers then. The parent is a read of the transaction, so this still holds when the
-/// timestamp moves. The ranges of the followers refuse the read if their table has stopped following.
+/// has the parent at a timestamp, it has all its followers then. The parent must still be there when the timestamp moves, and at the
+/// commit, but its columns may change. The ranges of the followers refuse the read if their table has stopped following.
 /// </summary>
 internal sealed class TenantReads(GatewayServices core, OpenReads reads, TransactionState transaction)
 {
-    /// <summary>Test builds only: the parent is not among the reads of the transaction.</summary>
+    /// <summary>Test builds only: the transaction does not check that the parent stays in its region.</summary>
     public const string BugForgetsParent = "tenants.forgets-parent";
 
     /// <summary>Test builds only: a transaction relies on FOLLOWS at a timestamp before the rows had moved.</summary>
@@ -75,13 +75,17 @@ internal sealed class TenantReads(GatewayServices core, OpenReads reads, Transac
             }
         }
 
+        var unread = names.Keys.Where(place => !transaction.Reads.Rows.ContainsKey(place) && !transaction.Writes.ContainsKey(place))
+            .ToHashSet();
         var (rows, error) = await reads.ReadAsync(scope, transaction, names);
         foreach (var (place, row) in rows ?? [])
         {
             found[place] = row;
-            if (PlantedBug.Is(BugForgetsParent) && !transaction.Writes.ContainsKey(place))
+            if (row.Value is not null && unread.Contains(place))
             {
                 transaction.Reads.ForgetRow(place);
+                var located = PlantedBug.Is(BugForgetsParent) ? null : transaction.LocatedParents ??= new();
+                located?.Add(place, row.Version, transaction.ReadAt!.Value);
             }
         }
 

@@ -162,8 +162,9 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
 
         foreach (var (entry, left) in _entries.Writes)
         {
+            var isNew = transaction.Writes.Find(entry)?.IsNewEntry ?? left.IsNew;
             transaction.Writes = transaction.Writes.With(
-                entry, new(left.Table, left.Row, left.Value, transaction.Writes.NextOrder) { IsEntry = true });
+                entry, new(left.Table, left.Row, left.Value, transaction.Writes.NextOrder) { IsEntry = true, IsNewEntry = isNew });
             transaction.Reads.Statement?.NoteWritten(entry);
         }
 
@@ -217,7 +218,8 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
         }
 
         all = all.With(target, written);
-        transaction.Writes = target == place || here is null ? all : all.With(place, written with { Value = null, Order = all.NextOrder });
+        transaction.Writes = target == place || here is null ? all
+            : all.With(place, written with { Value = null, Order = all.NextOrder, HasMovedAway = true });
         return null;
     }
 

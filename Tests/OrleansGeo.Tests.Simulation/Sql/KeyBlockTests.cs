@@ -130,6 +130,58 @@ public sealed class KeyBlockTests
     }
 
     [Fact]
+    public void An_insert_that_has_waited_for_the_same_key_in_another_region_sees_it()
+    {
+        Run(Europe, Insert);
+        var (first, second) = (_story.Begin(West, ReadCommitted, "INSERT INTO orders VALUES (5)"), _story.Begin(Europe, ReadCommitted));
+        var waiting = _story.StartWaiting(second, "INSERT INTO orders VALUES (5)");
+
+        Assert.Equal("", _story.Send(first, "COMMIT"));
+
+        Assert.Equal("23505", _story.Finish(waiting).Text);
+    }
+
+    [Fact]
+    public void An_insert_that_was_undone_does_not_depend_on_its_key()
+    {
+        Run(Europe, Insert);
+        var session = _story.Begin(Europe, ReadCommitted, $"{Insert}; SAVEPOINT s; INSERT INTO orders VALUES (5); ROLLBACK TO s");
+
+        Run(West, "INSERT INTO orders VALUES (5)");
+
+        Assert.Equal("", _story.Send(session, "COMMIT"));
+    }
+
+    [Fact]
+    public void An_optimistic_transaction_can_have_the_first_insert_of_a_node()
+    {
+        var session = _story.Connect(Europe);
+        _story.Send(session, "SET geo.optimistic_transactions = on");
+
+        Assert.Equal("1", _story.Send(session, $"BEGIN; {Insert}"));
+        Assert.Equal("", _story.Send(session, "COMMIT"));
+    }
+
+    [Fact]
+    public void A_commit_that_is_repeated_after_a_rollback_to_a_savepoint_still_revokes_the_grant()
+    {
+        Run(Europe, Insert);
+        var step = BeginOpenTransaction();
+        Ok(step(new TransactionStep.Write([new("orders", TenantStory.Write(WriteKind.Put, 5))])));
+        Ok(step(new TransactionStep.Savepoint("s")));
+        var cut = Host.Cluster.Net.Model.Partition(WanSide.Nodes([.. ScenarioHost.NodesOf("us-east1")]), CutDirection.Both);
+        Host.RunFor(15_000);
+        Assert.Equal(GeoErrorKind.QuorumUnavailable, step(new TransactionStep.Commit()).Error?.Kind);
+        Host.Cluster.Net.Model.Heal(cut);
+        Host.RunFor(5_000);
+
+        Ok(step(new TransactionStep.RollbackTo("s")));
+        Ok(step(new TransactionStep.Commit()));
+
+        AssertTaken(Europe, 5);
+    }
+
+    [Fact]
     public void A_grant_fails_no_transaction_that_has_begun_before()
     {
         var session = _story.Begin(Europe, Serializable, "INSERT INTO orders VALUES (100); INSERT INTO orders VALUES (101, 1)");
@@ -155,7 +207,7 @@ public sealed class KeyBlockTests
 
         Assert.True(Send(Europe, "INSERT INTO orders VALUES (2)") == "23505", Violation);
 
-        string Send(int node, string sql) => _story.Send(new(Host.StoreOf(new(node))!, "shop") { Options = SqlHost.Patient }, sql);
+        string Send(int node, string sql) => _story.Send(_story.Connect(node, database: "shop"), sql);
     }
 
     private string Run(int node, string sql) => Host.Query(node, sql).Text();
@@ -168,11 +220,15 @@ public sealed class KeyBlockTests
 
     private void WriteInOpenTransaction(long key)
     {
-        var id = Ok(Host.Ask(West, store => store.BeginTransactionAsync(SqlHost.Database, new(), SqlHost.Patient, default))).Id;
-        Step(new TransactionStep.Write([new("orders", TenantStory.Write(WriteKind.Put, key))]));
-        Step(new TransactionStep.Commit());
+        var step = BeginOpenTransaction();
+        Ok(step(new TransactionStep.Write([new("orders", TenantStory.Write(WriteKind.Put, key))])));
+        Ok(step(new TransactionStep.Commit()));
+    }
 
-        void Step(TransactionStep step) =>
-            Ok(Host.Ask(West, store => store.StepTransactionAsync(SqlHost.Database, id, step, SqlHost.Patient, default)));
+    private Func<TransactionStep, GeoResult<TransactionAnswer>> BeginOpenTransaction()
+    {
+        var begin = new TransactionBegin { IdleTimeout = TimeSpan.FromMinutes(1) };
+        var id = Ok(Host.Ask(West, store => store.BeginTransactionAsync(SqlHost.Database, begin, SqlHost.Patient, default))).Id;
+        return step => Host.Ask(West, store => store.StepTransactionAsync(SqlHost.Database, id, step, SqlHost.Patient, default));
     }
 }

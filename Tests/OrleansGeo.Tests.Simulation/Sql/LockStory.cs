@@ -27,8 +27,8 @@ internal sealed class LockStory
     public int[] Followers =>
         [.. ScenarioHost.NodesOf(ScenarioHost.Home).Where(node => node != Host.LeaseholderOf(Items)).Select(static node => node.Value)];
 
-    public SimSqlConnection Connect(int node, int timeoutSeconds = 30) =>
-        new(Host.StoreOf(new(node))!, SqlHost.Database) { Options = new(TimeSpan.FromSeconds(timeoutSeconds)) };
+    public SimSqlConnection Connect(int node, int timeoutSeconds = 30, string database = SqlHost.Database) =>
+        new(Host.StoreOf(new(node))!, database) { Options = new(TimeSpan.FromSeconds(timeoutSeconds)) };
 
     /// <summary>Begins a transaction, and executes a statement that must succeed.</summary>
     public SimSqlConnection Begin(int node, string level, string first = "")

@@ -35,7 +35,7 @@ public sealed class FollowingDefinitionTests
 
     [Fact]
     [ShowsPlantedBug(FollowerSearch.BugTrustsNewKey, "are not with their parents")]
-    public void A_parent_that_moves_meanwhile_takes_the_rows_that_have_not_reached_it()
+    public void Rows_also_reach_a_parent_that_moves_meanwhile_or_if_they_get_another_key()
     {
         _story.Run(West, "INSERT INTO tenants VALUES (3)");
         _story.Run(East, """
@@ -49,6 +49,7 @@ public sealed class FollowingDefinitionTests
         }
 
         _story.Run(Europe, "UPDATE tenants SET region = 'us-west1' WHERE id = 2");
+        _story.Run(East, "UPDATE notes SET id = -1 WHERE id = 1980");
 
         Assert.False(altered.IsCompleted);
         Assert.Null(_story.Sessions.Finish(altered).Error);

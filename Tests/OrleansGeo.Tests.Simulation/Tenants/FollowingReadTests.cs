@@ -38,6 +38,13 @@ public sealed class FollowingReadTests
     }
 
     [Fact]
+    public void A_plan_shows_whether_a_scan_needs_only_the_region_of_its_parent()
+    {
+        Assert.Contains("the region of the parent in tenants", _story.Run(Europe, "EXPLAIN SELECT * FROM issues WHERE tenant = 2"));
+        Assert.Contains("us-east1, us-west1", _story.Run(Europe, "EXPLAIN SELECT * FROM issues WHERE tenant > 1"));
+    }
+
+    [Fact]
     public void They_cost_one_round_trip_from_another_region_that_has_found_the_tenant_before()
     {
         _story.Run(West, "SELECT count(*) FROM issues WHERE tenant = 2; SELECT count(*) FROM labels WHERE issue = 20");
@@ -76,6 +83,17 @@ public sealed class FollowingReadTests
         _story.Run(East, "DELETE FROM tenants WHERE id = 2");
 
         Assert.Equal("1", _story.Run(West, "SELECT count(*) FROM log WHERE tenant = 2"));
+    }
+
+    [Theory]
+    [InlineData(LockStory.Serializable, "name = 'new'")]
+    [InlineData(LockStory.ReadCommitted, "region = 'us-west1'")]
+    public void A_change_of_the_parent_that_no_query_depends_on_fails_no_transaction(string level, string change)
+    {
+        var session = _story.Sessions.Begin(East, level, "SELECT count(*) FROM issues WHERE tenant = 1");
+        _story.Run(East, $"UPDATE tenants SET {change} WHERE id = 1; UPDATE items SET n = 1 WHERE id = 1");
+
+        Assert.Equal("", _story.Sessions.Send(session, "UPDATE items SET n = n + 1 WHERE id = 1; COMMIT"));
     }
 
     [Fact]

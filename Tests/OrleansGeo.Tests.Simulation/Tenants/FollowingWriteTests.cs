@@ -153,6 +153,47 @@ public sealed class FollowingWriteTests
     }
 
     [Fact]
+    public void A_row_that_is_written_through_another_region_leaves_none_of_its_values_there()
+    {
+        const string Secret = "ann@example.org";
+        _story.Run(East, """CREATE DATABASE eu PRIMARY REGION "us-east1" REGIONS "europe-west1" PLACEMENT RESTRICTED""");
+        var session = _story.Sessions.Connect(East, database: "eu");
+        Assert.Equal("", _story.Sessions.Send(session, """
+            CREATE TABLE firms (id int PRIMARY KEY) LOCALITY REGIONAL BY ROW;
+            CREATE TABLE users (id int PRIMARY KEY, firm int REFERENCES firms INITIALLY DEFERRED, mail text UNIQUE, INDEX (mail, id))
+                LOCALITY REGIONAL BY ROW FOLLOWS firms (firm);
+            INSERT INTO firms (id, region) VALUES (1, 'us-east1'), (2, 'europe-west1'); INSERT INTO users VALUES (1, 1, 'old')
+            """));
+        _story.Host.RunFor(5_000);
+        _story.Host.Cluster.Residency.Plant(Secret, "europe-west1");
+
+        foreach (var (kind, id) in new[] { (WriteKind.Insert, 2), (WriteKind.Merge, 1) })
+        {
+            var write = Write(kind, id, ("firm", 2), ("mail", $"{Secret}{id}"));
+            Ok(_story.Host.Ask(East, store => store.WriteRowAsync(new("eu", "users"), write, SqlHost.Patient, default)));
+        }
+
+        Assert.Equal("", _story.Sessions.Send(
+            session, $"INSERT INTO users VALUES (3, 3, '{Secret}'); INSERT INTO firms (id, region) VALUES (3, 'europe-west1')"));
+        _story.Host.RunFor(2_000);
+        Assert.Equal("3", _story.Sessions.Send(session, "SELECT count(*) FROM users WHERE region = 'europe-west1'"));
+    }
+
+    [Fact]
+    public void A_row_that_gets_another_key_cannot_leave_its_parent() =>
+        Assert.Equal("428C9", _story.StateOf(East, "UPDATE labels SET name = 'other', region = 'us-west1' WHERE issue = 10"));
+
+    [Fact]
+    public void The_log_of_a_parent_that_was_moved_and_deleted_goes_to_its_last_region()
+    {
+        _story.Run(East, """
+            UPDATE tenants SET region = 'europe-west1' WHERE id = 1; DELETE FROM tenants WHERE id = 1; INSERT INTO log (tenant) VALUES (1)
+            """);
+
+        Assert.Equal("europe-west1", _story.RegionsOf("log", "true"));
+    }
+
+    [Fact]
     public void A_large_write_places_its_rows()
     {
         var session = _story.Sessions.Connect(West, timeoutSeconds: 60);

@@ -25,7 +25,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     private const int RoundsMax = 16;
 
     /// <summary>Reads stored rows by key, at the transaction's timestamp. They are added to the transaction's reads.</summary>
-    /// <remarks>With <c>isNewest</c>, the timestamp moves up to their newest versions, as for the first read of a range.</remarks>
+    /// <remarks>With <c>isNewest</c>, the leaseholders answer, and the timestamp moves up to the newest versions.</remarks>
     public async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
         RequestState scope, TransactionState transaction, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows,
         bool isNewest = false)
@@ -142,6 +142,12 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             return error;
         }
 
+        if (transaction.LocatedParents is { } parents && to > transaction.ReadAt
+            && await parents.ConfirmAsync(core, scope, to) is not { Holds: true, Error: null } and var moved)
+        {
+            return moved.Error ?? OpenTransactionErrors.RowChanged(core.View, transaction, moved.Changed, moved.Writer);
+        }
+
         transaction.ReadAt = to;
         return null;
     }
@@ -225,8 +231,10 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
             var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Whole.Session);
-            var read = await ReadRangesAsync(
-                scope, transaction, keys, at, isNewest ? static _ => HlcTimestamp.Max : transaction.FirstReads.IgnoredAbove);
+            var reading = isNewest
+                ? transactionReads.ReadRangesAsync(scope, keys, at, static _ => HlcTimestamp.Max)
+                : ReadRangesAsync(scope, transaction, keys, at, transaction.FirstReads.IgnoredAbove);
+            var read = await reading;
             if (read.Error is { } unread)
             {
                 return (null, unread);

@@ -30,6 +30,7 @@ internal sealed class StatementReads(TransactionState transaction)
     private (ScannedSpans Before, List<(KeySpan Span, bool Stays)> Added)? _spans;
     private List<Key>? _written;
     private bool _forgetsQueries;
+    private int _parentsBefore;
 
     public ReadPurpose Purpose { get; set; }
 
@@ -47,6 +48,7 @@ internal sealed class StatementReads(TransactionState transaction)
         _staysByRow.TrimExcess(KeptRows);
         _stayingExpiry = _expiryBefore = (transaction.Reads.ExpiresAt, transaction.Reads.FirstToExpire);
         (_spans, _written, _forgetsQueries, Purpose) = (null, null, forgetsQueries, ReadPurpose.Write);
+        _parentsBefore = transaction.LocatedParents?.Count ?? 0;
         transaction.Reads.Statement = this;
     }
 
@@ -106,6 +108,11 @@ internal sealed class StatementReads(TransactionState transaction)
         if (_spans is var (before, added))
         {
             ForgetSpans(before, added, keepsStaying);
+        }
+
+        if (!keepsStaying || _forgetsQueries)
+        {
+            transaction.LocatedParents?.KeepFirst(_parentsBefore);
         }
 
         (transaction.Reads.ExpiresAt, transaction.Reads.FirstToExpire) = expiry;

@@ -149,8 +149,9 @@ internal sealed class TrackedReads(TransactionState transaction)
     }
 
     /// <summary>Takes a key that is about to be written as free, if the transaction may do so and has not seen the key.</summary>
+    /// <remarks>Such a key is always written. But a follower may still move to its parent, and must then leave no key behind.</remarks>
     public void AssumeAbsent(Key key, TableDescriptor table, ImmutableArray<Datum> row) =>
-        HasAssumed |= transaction.MayAssume && AssumeRandom(key, table, row);
+        HasAssumed |= transaction.MayAssume && RowLayout.Of(table).References.Following is null && AssumeRandom(key, table, row);
 
     /// <summary>Takes a key as free if the transaction has not seen it. Every transaction may do so with a random key.</summary>
     public bool AssumeRandom(Key key, TableDescriptor table, ImmutableArray<Datum> row)

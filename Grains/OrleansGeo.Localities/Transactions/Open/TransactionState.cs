@@ -98,6 +98,9 @@ internal sealed class TransactionState
     /// <summary>The parents of the rows that it writes.</summary>
     public RequiredParents Parents { get; private set; } = new();
 
+    /// <summary>The parents that show where all their followers are; see <see cref="TenantReads"/>. Null for none.</summary>
+    public RequiredParents? LocatedParents { get; set; }
+
     /// <summary>The searches for children that are not among its <see cref="TrackedReads.Spans"/>.</summary>
     public ImmutableList<AbsentChildren> ChildSearches { get; set; } = [];
 
@@ -116,7 +119,7 @@ internal sealed class TransactionState
     public KeyBlockUse KeyBlocks => _keyBlocks ??= new();
 
     /// <summary>True if it must not commit before <see cref="KeyBlockReads.SettleAsync"/>.</summary>
-    public bool UsesKeyBlocks => _keyBlocks is { IsEmpty: false };
+    public bool UsesKeyBlocks => _keyBlocks is { IsPending: true };
 
     /// <summary>Null unless it reads at a timestamp that newer versions do not move, and takes no locks before its commit.</summary>
     public NearbyReads? Nearby { get; set; }
@@ -127,7 +130,7 @@ internal sealed class TransactionState
     /// <summary>The estimated memory of all its keys and values.</summary>
     public long Bytes =>
         Reads.Bytes + FirstReads.Bytes + Parents.Bytes + Writes.HeapBytes + Writes.Deferred.Bytes + (RandomKeys?.Bytes ?? 0)
-        + Savepoints.Bytes + (_keyBlocks?.Bytes ?? 0);
+        + Savepoints.Bytes + (_keyBlocks?.Bytes ?? 0) + (LocatedParents?.Bytes ?? 0);
 
     /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
     public WriteMark Mark => new(Writes, Parents.Count, Definitions, Databases) { ChildSearches = ChildSearches, Truncated = Truncated };
@@ -138,6 +141,7 @@ internal sealed class TransactionState
         (Writes, Definitions, Databases, ChildSearches) = (mark.Writes, mark.Definitions, mark.Databases, mark.ChildSearches);
         Truncated = mark.Truncated;
         Parents.KeepFirst(mark.Parents);
+        _keyBlocks?.Reopen();
     }
 
     /// <summary>True if the commit writes a key, and so compares its version with the one that was read.</summary>
@@ -150,11 +154,12 @@ internal sealed class TransactionState
         FirstReads.Clear();
         _savepoints.Clear();
         (Writes, Parents, ChildSearches, RandomKeys, _keyBlocks) = (WriteBuffer.Empty, new(), [], null, null);
+        LocatedParents = null;
     }
 
     /// <summary>
     /// Returns the write of the commit; null for the deletion of a key that had no row. An assumed key is always written, because only its
-    /// write checks it. So is an index entry, which <see cref="IncompleteIndexEntries"/> also deletes where it is absent.
+    /// write checks it. So is an entry that may be stored, which <see cref="IncompleteIndexEntries"/> also deletes where it is absent.
     /// </summary>
     public KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Reads.Rows.GetValueOrDefault(key)) switch
     {
@@ -162,7 +167,7 @@ internal sealed class TransactionState
             new(WriteKind.Put, key, RowStamp.Add(value, stamp), Precondition.None),
         ({ Value: { } value }, _) => new(WriteKind.Put, key, value, Precondition.None),
         (_, { IsAssumed: true }) when !PlantedBug.Is(BugTrustsAssumed) => KeyWrite.Nothing(key),
-        ({ IsEntry: true }, _) => KeyWrite.Nothing(key),
+        ({ IsEntry: true }, _) => row.IsNewEntry ? null : KeyWrite.Nothing(key),
         (_, { } read) when read.Version == HlcTimestamp.Zero => null,
         (_, null) => null,
         _ => new(WriteKind.Delete, key, default, Precondition.None),

@@ -12,6 +12,12 @@ internal sealed record WrittenRow(TableDescriptor Table, ImmutableArray<Datum> K
     /// <summary>This is the row's entry in an index, which is not shown to users.</summary>
     public bool IsEntry { get; init; }
 
+    /// <summary>The entry is not stored. If it is removed again, its key is not written, and so reaches no disk of its region.</summary>
+    public bool IsNewEntry { get; init; }
+
+    /// <summary>The row is not deleted, but has got another region.</summary>
+    public bool HasMovedAway { get; init; }
+
     /// <summary>This removes an expired row that was in the way of a write, which is not shown to users.</summary>
     public bool IsExpired { get; init; }
 

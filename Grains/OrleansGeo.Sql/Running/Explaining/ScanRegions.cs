@@ -10,6 +10,8 @@ internal static class ScanRegions
     public static string Describe(ScanNode scan, EvaluationContext context) => StoreCatalog.InfoOf(scan.Table) switch
     {
         { Spec.Locality: TableLocality.Global } => "global: read in every region",
+        var table when FollowingKeys.Of(table.Spec) is { Valid: true } key && NamesParents(scan) =>
+            $"regional by row: the region of the parent in {QualifiedNames.LocalOf(key.ReferencedTable)}",
         { Spec.Locality: TableLocality.RegionalByRow } =>
             $"regional by row: {string.Join(", ", Of(scan, context).Select(static one => one.Region).Distinct())}",
         var table => $"region: {table.HomeRegion}",
@@ -25,6 +27,10 @@ internal static class ScanRegions
     /// <summary>Returns the partitions to which an INSERT can write.</summary>
     public static TablePartition[] Of(InsertNode insert, EvaluationContext context) => Matching(
         StoreCatalog.InfoOf(insert.Table), context, insert.Values.Select((value, position) => (position, Inlined(value, insert.Input))));
+
+    private static bool NamesParents(ScanNode scan) => scan.Table.Following?.Columns.All(column =>
+        scan.Access.Prefix.Concat(scan.Access.Hints).Any(one =>
+            one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsPlain: true } && one.Column.Column == column)) == true;
 
     private static Expression Inlined(Expression value, PlanNode input) => input switch
     {

@@ -57,6 +57,7 @@ internal sealed class ClosedReads(SqlServices sql, OpenBlock block, RequestState
             _state.FirstReads.Forget();
             _state.RandomKeys?.Forget(isClosed);
             _state.Parents.ForgetAfter(mark.Parents, isRewritten);
+            _state.LocatedParents?.ForgetAfter(0, isClosed);
             _state.ChildSearches = _state.ChildSearches.RemoveAll(search => Array.Exists(search.Spans, span => isRewritten(span.Start)));
             return true;
         });

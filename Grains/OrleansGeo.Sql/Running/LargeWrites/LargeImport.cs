@@ -99,10 +99,29 @@ internal sealed class LargeImport(LargeWrite write, PartRun run, TableDescriptor
 
     private async ValueTask WriteAsync(TransactionAccess chunk, ImportedRow[] rows)
     {
-        foreach (var step in Map(rows).Chunk(StoreSink.FarStepRows))
+        foreach (var step in Map(await PlaceFollowersAsync(chunk, rows)).Chunk(StoreSink.FarStepRows))
         {
             await OnGatewayAsync(() => chunk.WriteAsync(step).AsTask());
         }
+    }
+
+    // A chunk must not move the rows that it has written, so each gets the region of its parent first.
+    private async ValueTask<ImportedRow[]> PlaceFollowersAsync(TransactionAccess chunk, ImportedRow[] rows)
+    {
+        var layout = RowLayout.Of(write.CurrentOf(table));
+        if (layout.References.Following is not { } key)
+        {
+            return rows;
+        }
+
+        var (columns, name) = (RowReferences.PositionsOf(layout.Table, key.Link!.ColumnIds), layout.Regions!.Name);
+        var parents = Map(rows).Select(one => layout.Decode(one.Row.Key.AsSpan(), one.Write.Value.Span))
+            .Select(row => Array.ConvertAll(columns, column => row[column])).ToList();
+        var regions = await OnGatewayAsync(() => chunk.LocateParentsAsync(layout.Table, parents));
+        return [.. rows.Zip(regions, (row, region) => region is null ? row : row with { Write = InRegion(row.Write, region) })];
+
+        RowWrite InRegion(RowWrite given, string region) =>
+            given with { Values = [.. given.Values.Where(value => value.Key != name), new(name, Datum.FromString(region))] };
     }
 
     private Task<T> OnGatewayAsync<T>(Func<Task<T>> work) => _thread.OnGatewayAsync(() =>

@@ -249,8 +249,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
 
         if (KeyBlock.AreUsedBy(RowLayout.Of(writes[0].Row.Table)))
         {
-            (writes, var unread) = await new KeyBlockReads(_core, _reads, _scope, _state).NarrowAsync(writes);
-            Check(unread);
+            writes = await NarrowAsync(writes);
         }
 
         if (Locks is not null && await Locks.LockRowsAsync(_scope, writes, _caller) is { } notLocked)
@@ -344,6 +343,14 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
 
         Snapshot?.RequireCascadesSeen(firstCascaded);
         return true;
+    }
+
+    private async Task<StepWrite[]> NarrowAsync(StepWrite[] writes)
+    {
+        var (narrowed, error) = await new KeyBlockReads(_core, _reads, _scope, _state)
+            .NarrowAsync(writes, Locks is null ? null : some => Locks.LockRowsAsync(_scope, some, _caller));
+        SqlErrors.ThrowIf(error is null ? null : RowErrors.OfRefusal(error));
+        return narrowed;
     }
 
     private FollowedParents Parents()
