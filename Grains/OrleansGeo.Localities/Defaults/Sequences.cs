@@ -318,6 +318,8 @@ internal sealed class Sequences(GatewayServices core)
         private const int ReservePerUse = 8;
         private const int ReserveMax = 16_384;
 
+        // A small cache was chosen for small gaps, and a small type cannot spare many values.
+        private readonly long _reserveMax = counter.Block < KeyBlock.Size ? 0 : Math.Min(ReserveMax, counter.Max / 4_096);
         private long _used;
 
         public SequenceCounter Counter => counter;
@@ -337,9 +339,8 @@ internal sealed class Sequences(GatewayServices core)
 
         public bool HasReachedEnd { get; set; }
 
-        /// <summary>The values that it wants to have for a time without the counter. A small type cannot spare many.</summary>
-        public int Reserve => (int)Math.Max(
-            counter.Block * 2 / 3, counter.Block < KeyBlock.Size ? 0 : Math.Min(ReservePerUse * _used, Math.Min(ReserveMax, counter.Max >> 12)));
+        /// <summary>The values that it wants to have for a time without the counter.</summary>
+        public int Reserve => Math.Max(counter.Block * 2 / 3, (int)Math.Min(ReservePerUse * _used, _reserveMax));
 
         public bool RunsLow => counter.IsTakenAhead && !HasReachedEnd && 4 * Values.Count < 3 * Reserve;
 

@@ -51,7 +51,7 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableDescriptor child, Ref
     public static IEnumerable<ForeignKey> To(SystemView view, TableDescriptor parent) =>
         AllTo(view, parent).Where(static key => !key.Spec.IsFollowing);
 
-    /// <summary>Returns them with those of FOLLOWS. The view is at least as new as the record, so a key that it lacks was dropped.</summary>
+    /// <summary>Includes those of FOLLOWS. The view is at least as new as the record, so a key that it lacks was dropped.</summary>
     public static IEnumerable<ForeignKey> AllTo(SystemView view, TableDescriptor parent) => parent.Referrers
         .Select(static referrer => referrer.Table).Distinct().Select(id => Find(view, id, parent)).OfType<TableDescriptor>()
         .SelectMany(child => child.Spec.ForeignKeys.Where(spec => spec.Link!.Parent == parent.Id)

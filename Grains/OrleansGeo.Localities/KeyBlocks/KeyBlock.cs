@@ -46,7 +46,8 @@ internal readonly record struct KeyBlock(long Number)
     public Key MarkerIn(long partition) => TableKeys.Row(partition, SequenceCounter.Index, s_markers, Datum.FromInt64(Number));
 
     public KeySpan RowsIn(long partition) => new(
-        TableKeys.Row(partition, TableKeys.PrimaryIndex, KeyAt(1)), TableKeys.Row(partition, TableKeys.PrimaryIndex, KeyAt(Size)).PrefixEnd);
+        TableKeys.Row(partition, TableKeys.PrimaryIndex, KeyAt(1)),
+        TableKeys.Row(partition, TableKeys.PrimaryIndex, KeyAt(Size)).PrefixEnd);
 
     private Datum KeyAt(int place) => Datum.FromInt64(long.CreateSaturating(((Int128)Number * Size) + place));
 }

@@ -11,7 +11,7 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
 
     private string Near => core.Host.Self.Region;
 
-    /// <summary>Limits the inserts among the writes to one table to the region of this node, if that has the grants of their keys.</summary>
+    /// <summary>Limits the inserts among the writes of one table to this region, if it has the grants of their keys.</summary>
     /// <param name="writes">The writes.</param>
     /// <param name="lockRows">Locks the places in this region, or null. A transaction for which that waits may end a grant.</param>
     public async Task<(StepWrite[] Writes, GeoError? Error)> NarrowAsync(

@@ -9,7 +9,7 @@ internal sealed record FollowerSearch(string From, string To, LostParent[] Paren
     /// <summary>Test builds only: a new parent does not look for the rows that have outlived an earlier one with its key.</summary>
     public const string BugLeavesOrphans = "tenants.leaves-orphans";
 
-    /// <summary>Test builds only: a move looks only in the former region, also before all rows are known to be with their parents.</summary>
+    /// <summary>Test builds only: a move looks only in the former region, also while existing rows are still gathered.</summary>
     public const string BugTrustsNewKey = "tenants.trusts-new-key";
 
     /// <summary>Returns the searches for some written rows of the parent of a key. Most writes need none.</summary>

@@ -21,7 +21,7 @@ internal static class FollowingKeys
         ? table with { Locality = byRow with { Follows = null }, ForeignKeys = table.ForeignKeys.Add(KeyOf(parent)) }
         : table;
 
-    /// <summary>Returns a stored table as clients see it. It follows only when the operation that has added the key has succeeded.</summary>
+    /// <summary>Returns a stored table as clients see it. It follows only once the operation that adds the key has succeeded.</summary>
     public static TableSpec ToShown(TableSpec table) => Of(table) is { } key && table.Locality is TableLocality.RegionalByRow byRow
         ? Without(table) with { Locality = byRow with { Follows = key.IsTentative ? null : ParentOf(key) } }
         : table;
@@ -29,7 +29,7 @@ internal static class FollowingKeys
     public static TableSpec Without(TableSpec table) =>
         table with { ForeignKeys = table.ForeignKeys.RemoveAll(static key => key.IsFollowing) };
 
-    /// <summary>Returns the ordinary foreign keys that a table has on the same columns and to the same parent as its following key.</summary>
+    /// <summary>Returns the ordinary foreign keys of a table with the same columns and parent as its following key.</summary>
     public static IEnumerable<ForeignKeySpec> TwinsIn(TableSpec table) => Of(table)?.Link is not { } link ? []
         : table.ForeignKeys.Where(key => !key.IsFollowing && key.Link?.Parent == link.Parent
             && PairsOf(key.Link).SequenceEqual(PairsOf(link)));

@@ -26,6 +26,19 @@ public sealed class StoreWireTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task The_parent_of_a_table_is_sent_and_returned()
+    {
+        var (store, options) = ((IGeoStore)new Loopback(new ModelGeoStore()), new RequestOptions(TimeSpan.FromSeconds(30)));
+        var following = new TableLocality.RegionalByRow("region") { Follows = new("firms", ["id"]) };
+        await store.CreateDatabaseAsync(new("shop", "us-east1", ["us-east1"]), options, Cancellation);
+
+        var created = await store.CreateTableAsync(
+            "shop", new("staff", [new("id", DatumType.Int64)], ["id"], following), options, Cancellation);
+
+        Assert.Equal(following, created.Value?.Spec.Locality);
+    }
+
+    [Fact]
     public async Task Without_an_answer_only_the_outcome_of_a_write_is_unknown()
     {
         var store = new Loopback(null);

@@ -32,10 +32,11 @@ public sealed class AtomicImportHostTests
         using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
         await using var api = await StartAsync(cluster.StoreOf(4), """["us-east1","us-west1","europe-west1"]""", """
             LOCALITY REGIONAL BY ROW; CREATE TABLE firms (id int PRIMARY KEY) LOCALITY REGIONAL BY ROW;
-            INSERT INTO firms (id, region) VALUES (1, 'europe-west1'); ALTER TABLE t SET LOCALITY REGIONAL BY ROW FOLLOWS firms (n)
+            INSERT INTO firms (id, region) VALUES (1, 'europe-west1'), (2, 'europe-west1');
+            ALTER TABLE t SET LOCALITY REGIONAL BY ROW FOLLOWS firms (n)
             """.ReplaceLineEndings(" "));
 
-        (await api.SendAsync("POST", $"{Path}/rows:import?atomic=true", "id,n,region\n1,1,\n2,1,us-east1\n"u8.ToArray())).Is(200);
+        (await api.SendAsync("POST", $"{Path}/rows:import?atomic=true", "id,n,region\n1,1,\n2,2,us-east1\n"u8.ToArray())).Is(200);
 
         var rows = (await api.SendAsync("GET", $"{Path}/rows:export")).Is(200).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal([true, true], rows.Select(static row => row.Contains("europe-west1", StringComparison.Ordinal)));

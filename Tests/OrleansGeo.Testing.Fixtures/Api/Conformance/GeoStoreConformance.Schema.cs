@@ -74,18 +74,6 @@ public abstract partial class GeoStoreConformance
     }
 
     [Fact]
-    public async Task A_table_shows_the_parent_that_it_follows()
-    {
-        var byRow = new TableLocality.RegionalByRow("region");
-        var following = byRow with { Follows = new("plain", ["k"]) };
-        Ok(await Store.CreateTableAsync("geo", s_plain with { Locality = byRow }, Options, Cancellation));
-
-        Ok(await Store.CreateTableAsync("geo", s_plain with { Name = "detail", Locality = following }, Options, Cancellation));
-
-        Assert.Equal(following, Ok(await Store.GetTableAsync(new("geo", "detail"), ReadBound.Strong, Options, Cancellation)).Spec.Locality);
-    }
-
-    [Fact]
     public async Task New_table_with_the_name_of_a_dropped_table_is_empty()
     {
         Ok(await WriteAsync(WriteKind.Put, "Oslo"));
