@@ -15,7 +15,7 @@ internal static class DefinitionTexts
     {
         // Only pg_dump sees such a key. It adds foreign keys after all rows and primary keys, which FOLLOWS needs too.
         { Reference: ({ IsFollowing: true } key, var parent) } =>
-            $"CHECK (true) {DumpNote.Write(TablePrinter.FollowsOf(key.Columns, catalog.NameOf(parent)))}",
+            $"CHECK (TRUE) {DumpNote.Write(TablePrinter.FollowsOf(key.Columns, catalog.NameOf(parent)))}",
         { Reference: var (key, parent) } => TablePrinter.ForeignKeyOf(key, catalog.NameOf(parent)),
         { Index: { } index } => KeywordsOf(constraint.Kind) + IndexTexts.OfConstraint(index, catalog),
         _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty, catalog)})",
