@@ -43,6 +43,7 @@ public sealed class KeyBlockTests
     }
 
     [Fact]
+    [Long]
     public void A_node_inserts_several_times_its_earlier_rows_while_it_is_cut_off_from_all_other_regions()
     {
         const string Many = "INSERT INTO orders (n) SELECT generate_series(1, 100)";
@@ -101,6 +102,7 @@ public sealed class KeyBlockTests
 
     [Fact]
     [ShowsPlantedBug(KeyBlockGrants.BugGrantsTwice, Violation)]
+    [Long]
     public void A_block_that_the_sequence_hands_out_again_changes_its_owner()
     {
         Run(East, "ALTER TABLE orders ALTER id SET MAXVALUE 256 SET CYCLE");
@@ -130,6 +132,7 @@ public sealed class KeyBlockTests
     }
 
     [Fact]
+    [Long]
     public void An_insert_that_has_waited_for_the_same_key_in_another_region_sees_it()
     {
         Run(Europe, Insert);
@@ -142,6 +145,7 @@ public sealed class KeyBlockTests
     }
 
     [Fact]
+    [Long]
     public void An_insert_that_was_undone_does_not_depend_on_its_key()
     {
         Run(Europe, Insert);
@@ -153,6 +157,7 @@ public sealed class KeyBlockTests
     }
 
     [Fact]
+    [Long]
     public void An_optimistic_transaction_can_have_the_first_insert_of_a_node()
     {
         var session = _story.Connect(Europe);
@@ -163,6 +168,7 @@ public sealed class KeyBlockTests
     }
 
     [Fact]
+    [Long]
     public void A_commit_that_is_repeated_after_a_rollback_to_a_savepoint_still_revokes_the_grant()
     {
         Run(Europe, Insert);
@@ -195,6 +201,7 @@ public sealed class KeyBlockTests
 
     [Fact]
     [ShowsPlantedBug(KeyBlockReads.BugIgnoresVersion, Violation)]
+    [Long]
     public void A_key_in_a_region_that_was_added_after_the_grant_is_taken()
     {
         Run(East, """CREATE DATABASE shop PRIMARY REGION "us-east1" REGIONS "europe-west1" """);

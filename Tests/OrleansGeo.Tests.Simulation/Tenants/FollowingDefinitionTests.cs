@@ -8,6 +8,7 @@ using static OrleansGeo.Tests.Simulation.Tenants.TenantStory;
 namespace OrleansGeo.Tests.Simulation.Tenants;
 
 /// <summary>Tests how tables begin and stop to follow, and what other changes of the schema do to that.</summary>
+[Long]
 public sealed class FollowingDefinitionTests
 {
     private const string Follow = "ALTER TABLE notes SET LOCALITY REGIONAL BY ROW FOLLOWS tenants (tenant)";

@@ -38,6 +38,7 @@ public sealed class FollowingReadTests
     }
 
     [Fact]
+    [Long]
     public void A_plan_shows_whether_a_scan_needs_only_the_region_of_its_parent()
     {
         Assert.Contains("the region of the parent in tenants", _story.Run(Europe, "EXPLAIN SELECT * FROM issues WHERE tenant = 2"));
@@ -61,6 +62,7 @@ public sealed class FollowingReadTests
     [Theory]
     [InlineData("us-west1", LockStory.ReadCommitted)]
     [InlineData("us-east1", LockStory.Serializable)]
+    [Long]
     public void They_succeed_while_another_region_is_cut_off(string lost, string level)
     {
         _story.Host.Cluster.Net.Model.Partition(WanSide.Nodes([.. ScenarioHost.NodesOf(lost)]), CutDirection.Both);
@@ -88,6 +90,7 @@ public sealed class FollowingReadTests
     [Theory]
     [InlineData(LockStory.Serializable, "name = 'new'")]
     [InlineData(LockStory.ReadCommitted, "region = 'us-west1'")]
+    [Long]
     public void A_change_of_the_parent_that_no_query_depends_on_fails_no_transaction(string level, string change)
     {
         var session = _story.Sessions.Begin(East, level, "SELECT count(*) FROM issues WHERE tenant = 1");

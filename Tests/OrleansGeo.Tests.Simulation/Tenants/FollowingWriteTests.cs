@@ -180,10 +180,12 @@ public sealed class FollowingWriteTests
     }
 
     [Fact]
+    [Long]
     public void A_row_that_gets_another_key_cannot_leave_its_parent() =>
         Assert.Equal("428C9", _story.StateOf(East, "UPDATE labels SET name = 'other', region = 'us-west1' WHERE issue = 10"));
 
     [Fact]
+    [Long]
     public void The_log_of_a_parent_that_was_moved_and_deleted_goes_to_its_last_region()
     {
         _story.Run(East, """
@@ -194,6 +196,7 @@ public sealed class FollowingWriteTests
     }
 
     [Fact]
+    [Long]
     public void A_large_write_places_its_rows()
     {
         var session = _story.Sessions.Connect(West, timeoutSeconds: 60);
