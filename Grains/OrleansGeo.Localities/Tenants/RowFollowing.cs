@@ -117,7 +117,8 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
             return unlocked;
         }
 
-        var rowsMax = transaction.Limits.RowsMax;
+        // A move writes a row in both regions.
+        var rowsMax = transaction.Limits.RowsMax / 2;
         var (found, error) = await steps.Children.FindAsync(
             scope, transaction, key, search.Parents, rowsMax + 1, needsWholeRows: false, search.From);
         if ((error ?? (found.Count > rowsMax ? KeySteps.TooManyRows(transaction) : null)) is { } unread)
