@@ -183,8 +183,8 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
     private static bool KeepsOnlyResult(TransactionState transaction) => transaction.Reads.Statement is { ForgetsQueries: true };
 
-    // The spans are those of all regions, unless followers were sought in one region. A row can become a child without a change of an index
-    // that lacks one of the columns.
+    // The commit checks these spans in all regions; for FOLLOWS, only in the searched one. It checks the rows instead of an index that does
+    // not contain every column of the key, because an update can make a row a child and leave its index entry unchanged.
     private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)
     {
         var isUsable = search.Index is not { } used || Array.TrueForAll(search.Key.Columns, used.Holds);

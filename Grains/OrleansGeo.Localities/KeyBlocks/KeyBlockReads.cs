@@ -17,33 +17,33 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
     public async Task<(StepWrite[] Writes, GeoError? Error)> NarrowAsync(
         StepWrite[] writes, Func<StepWrite[], ValueTask<GeoError?>>? lockRows)
     {
-        var table = writes[0].Row.Table;
-        if (table.PartitionIn(Near)?.Id is not { } partition || !Array.Exists(writes, IsNewHere))
+        int[] inserts = [.. Enumerable.Range(0, writes.Length).Where(i => IsNewHere(writes[i]))];
+        if (inserts.Length == 0 || writes[0].Row.Table.PartitionIn(Near)?.Id is not { } partition)
         {
             return (writes, null);
         }
 
-        if (lockRows is not null && await lockRows([.. writes.Where(IsNewHere).Select(OnlyHere)]) is { } unlocked)
+        var onlyHere = Array.ConvertAll(inserts, i => writes[i] with { Row = writes[i].Row.OnlyIn(Near) });
+        if (lockRows is not null && await lockRows(onlyHere) is { } unlocked)
         {
             return (writes, unlocked);
         }
 
-        Key[] keys = [.. writes.Where(IsNewHere).Select(write => KeyBlock.Of(write.Row).GrantIn(partition)).Distinct().Order()];
+        Key[] keys = [.. onlyHere.Select(write => KeyBlock.Of(write.Row).GrantIn(partition)).Distinct().Order()];
         var (grants, error) = await reads.ReadStoredAsync(scope, transaction, keys, isNewest: true);
-        return (grants is null ? writes : Array.ConvertAll(writes, Narrow), error);
-
-        StepWrite Narrow(StepWrite write)
+        if (grants is null)
         {
-            if (!IsNewHere(write) || !Holds(grants, write.Row, partition))
-            {
-                return write;
-            }
-
-            transaction.KeyBlocks.Granted.Add((write.Row, partition));
-            return OnlyHere(write);
+            return (writes, error);
         }
 
-        StepWrite OnlyHere(StepWrite write) => write with { Row = write.Row.OnlyIn(Near) };
+        StepWrite[] result = [.. writes];
+        foreach (var (position, narrowed) in inserts.Zip(onlyHere).Where(one => Holds(grants, one.Second.Row, partition)))
+        {
+            transaction.KeyBlocks.Granted.Add((writes[position].Row, partition));
+            result[position] = narrowed;
+        }
+
+        return (result, null);
     }
 
     /// <summary>Call it before the commit. Returns null, or the error that prevents it.</summary>
@@ -82,13 +82,18 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
             from place in one.Row.Places
             where TableKeys.TableOf(place.Span) != one.Partition
             select (place, one.Row.Table, one.Row.Key));
-        if (others?.Values.Where(static found => found.Value is not null).MinBy(static found => found.Key) is { } row)
+        if (others is null)
+        {
+            return error;
+        }
+
+        if (others.Values.Where(static found => found.Value is not null).MinBy(static found => found.Key) is { } row)
         {
             return OpenTransactionErrors.RowChanged(core.View, transaction, row.Key);
         }
 
-        transaction.KeyBlocks.Granted.RemoveAll(_ => error is null);
-        return error;
+        transaction.KeyBlocks.Granted.Clear();
+        return null;
     }
 
     private static bool Holds(Dictionary<Key, FoundValue> grants, RowLocations row, long partition) =>

@@ -14,6 +14,8 @@ internal sealed record RowLocations(TableDescriptor Table, ImmutableArray<Datum>
     /// <summary>Its region does not follow from its key.</summary>
     public bool HasSeveralPlaces => Places.Length > 1;
 
+    private bool IsNarrowed { get; init; }
+
     /// <summary>Returns its stored key in a region; null when it cannot be there.</summary>
     public Key? In(string? region)
     {
@@ -29,10 +31,10 @@ internal sealed record RowLocations(TableDescriptor Table, ImmutableArray<Datum>
     }
 
     /// <summary>Returns the same row for a caller that needs only its place in one region.</summary>
-    public RowLocations OnlyIn(string region) => this with { Places = In(region) is { } place ? [place] : [] };
+    public RowLocations OnlyIn(string region) => this with { Places = In(region) is { } place ? [place] : [], IsNarrowed = true };
 
     /// <summary>Undoes <see cref="OnlyIn"/>.</summary>
-    public RowLocations Anywhere() => Places.Length == Table.Partitions.Length ? this : new(Table, Key, Name);
+    public RowLocations Anywhere() => IsNarrowed ? new(Table, Key, Name) : this;
 
     /// <summary>Returns the row if it is among rows that were read; null when it is not.</summary>
     public FoundValue? FoundIn(IReadOnlyDictionary<Key, FoundValue> found)

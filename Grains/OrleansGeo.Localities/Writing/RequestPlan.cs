@@ -151,9 +151,10 @@ internal sealed class RequestPlan
         {
             GuardAbsentPlaces();
             var state = Transaction.State;
-            _needed = [.. planner.NeededEntries(), .. state.KeyBlocks.NeededMarkers(state, _origin.Home)];
+            var blocks = state.UsesKeyBlocks ? state.KeyBlocks : null;
+            _needed = [.. planner.NeededEntries(), .. blocks?.NeededMarkers(state, _origin.Home) ?? []];
             fault = planner.EntryFault ?? Transaction.ApplyEntries(planner, _needed, _found);
-            state.KeyBlocks.Revoke(state, _origin.Home, _found);
+            blocks?.Revoke(state, _origin.Home, _found);
         }
 
         var isTooLarge = planner.AreEntriesTooLarge || LogEntryLimit.IsExceeded(Transaction.State.Writes.Bytes);

@@ -18,19 +18,19 @@ internal static class ScanRegions
     };
 
     /// <summary>Returns the partitions that a scan asks, at most.</summary>
-    public static TablePartition[] Of(ScanNode scan, EvaluationContext context) => Matching(
-        StoreCatalog.InfoOf(scan.Table), context,
-        scan.Access.Prefix.Concat(scan.Access.Hints)
-            .Where(static one => one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsPlain: true })
-            .Select(static one => (one.Column.Column, one.Values[0])));
+    public static TablePartition[] Of(ScanNode scan, EvaluationContext context) =>
+        Matching(StoreCatalog.InfoOf(scan.Table), context, EqualitiesOf(scan));
 
     /// <summary>Returns the partitions to which an INSERT can write.</summary>
     public static TablePartition[] Of(InsertNode insert, EvaluationContext context) => Matching(
         StoreCatalog.InfoOf(insert.Table), context, insert.Values.Select((value, position) => (position, Inlined(value, insert.Input))));
 
-    private static bool NamesParents(ScanNode scan) => scan.Table.Following?.Columns.All(column =>
-        scan.Access.Prefix.Concat(scan.Access.Hints).Any(one =>
-            one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsPlain: true } && one.Column.Column == column)) == true;
+    private static IEnumerable<(int Position, Expression Value)> EqualitiesOf(ScanNode scan) => scan.Access.Prefix.Concat(scan.Access.Hints)
+        .Where(static one => one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsPlain: true })
+        .Select(static one => (one.Column.Column, one.Values[0]));
+
+    private static bool NamesParents(ScanNode scan) =>
+        scan.Table.Following?.Columns.All(column => EqualitiesOf(scan).Any(one => one.Position == column)) == true;
 
     private static Expression Inlined(Expression value, PlanNode input) => input switch
     {
