@@ -264,7 +264,9 @@ public sealed record EarlierTable(TableInfo Table, HlcTimestamp LeftAt);
 /// <param name="HomeRegion">
 /// The home region according to the locality; for a table that is regional by row, the database's primary region.
 /// </param>
-/// <param name="EffectiveGoal">The survival goal that applies: that of the table, or else of the database.</param>
+/// <param name="EffectiveGoal">
+/// The survival goal that applies: that of the table, or else of the database. A global table gets the region goal where it can.
+/// </param>
 public sealed record TableInfo(
     long Id,
     string Database,

@@ -71,7 +71,7 @@ internal sealed class MixedGoals
         ];
     }
 
-    private static SurvivalGoal? GoalOf(SystemView view, long partition) => view.TableOf(partition) is { Info: var table }
-        ? table.Spec.Survive ?? view.DatabaseOrDropped(table.Database)?.Spec.Survive
-        : null;
+    private static SurvivalGoal? GoalOf(SystemView view, long partition) => view.TableOf(partition) is not { Info: var table } ? null
+        : view.DatabaseOrDropped(table.Database) is { } database ? TableGoals.Of(database.Spec, table)
+        : table.Spec.Survive;
 }

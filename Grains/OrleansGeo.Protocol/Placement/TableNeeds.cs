@@ -22,7 +22,7 @@ internal static class TableNeeds
         // A GLOBAL table has a replica in every region, even if other tables of the database are restricted to fewer.
         var isGlobal = table.Spec.Locality is TableLocality.Global;
         var spec = isGlobal ? database with { Placement = PlacementPolicy.Default, SuperRegions = [] } : database;
-        var needs = RangeNeeds.Of(spec, home, table.Spec.Survive ?? database.Survive) with { IsGlobal = isGlobal };
+        var needs = RangeNeeds.Of(spec, home, TableGoals.Of(database, table)) with { IsGlobal = isGlobal };
         var failover = table.Spec.Failover.RemoveAll(region => region == home || !needs.Regions.Contains(region));
         return needs.Goal != SurvivalGoal.Region || failover.IsEmpty ? needs : needs with { Failover = failover, SecondaryRegion = null };
     }

@@ -242,7 +242,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogCommit commit,
         }
 
         var next = NextId(found[2]);
-        var (table, validation) = ForeignKeyValidations.OfNew(core, scope, TableEdits.Create(owner, normal, ref next));
+        var created = TableGoals.Raise(core.View, owner, TableEdits.Create(owner, normal, ref next));
+        var (table, validation) = ForeignKeyValidations.OfNew(core, scope, created);
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         writes.Add(new(WriteKind.Put, found[0].Key, SystemRecords.Encode(table), Precondition.Absent));
         writes.AddRange(validation);

@@ -277,7 +277,8 @@ internal sealed class CatalogEdits(SystemView view, DatabaseSpec database, long 
         }
 
         var keys = normal.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true });
-        return Write(before: null, ForeignKeyStates.With(TableEdits.Create(database, normal, ref NextIdFor(spec)), keys));
+        var created = TableGoals.Raise(View, database, TableEdits.Create(database, normal, ref NextIdFor(spec)));
+        return Write(before: null, ForeignKeyStates.With(created, keys));
     }
 
     private GeoError? Drop(TableDescriptor table, TableEdit edit)

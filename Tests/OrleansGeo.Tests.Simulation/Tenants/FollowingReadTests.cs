@@ -76,6 +76,25 @@ public sealed class FollowingReadTests
     }
 
     [Fact]
+    [Long]
+    public void A_global_table_outlasts_the_primary_region_unless_it_asks_for_the_zone_goal()
+    {
+        _story.Run(East, """
+            CREATE TABLE plans (id int PRIMARY KEY) LOCALITY GLOBAL; INSERT INTO plans VALUES (1);
+            CREATE TABLE flags (id int PRIMARY KEY) LOCALITY GLOBAL SURVIVE ZONE FAILURE;
+            CREATE TABLE rates (id int PRIMARY KEY); CREATE TABLE codes (id int PRIMARY KEY) LOCALITY REGIONAL BY ROW
+            """);
+        Array.ForEach(["rates", "codes"], table => _story.Run(East, $"ALTER TABLE {table} SET LOCALITY GLOBAL"));
+        _story.Run(East, "ALTER TABLE plans ALTER id TYPE text");
+        _story.Host.RunFor(60_000);
+        _story.Host.Cluster.Net.Model.Partition(WanSide.Nodes([.. ScenarioHost.NodesOf("us-east1")]), CutDirection.Both);
+        _story.Host.RunFor(15_000);
+
+        Assert.All(["plans", "rates", "codes"], table => Assert.Null(_story.StateOf(Europe, $"SELECT * FROM {table}")));
+        Assert.Equal("57P03", _story.StateOf(Europe, "SELECT * FROM flags"));
+    }
+
+    [Fact]
     public void Rows_of_several_regions_and_rows_without_a_parent_are_all_found()
     {
         _story.Run(East, "INSERT INTO log (tenant) VALUES (1), (2); INSERT INTO issues VALUES (30, NULL, 1)");

@@ -221,6 +221,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var position = plan.Tables.Count;
         var table = RestoredTables.Create(original, UnfinishedTables.Name(plan.Id, position), database, plan.Regions, ref plan.NextId);
+        table = TableGoals.Raise(core.View, database, table);
         if (RestoredTables.CheckHomes(original, stored, table, database, plan.Regions) is { } leaving)
         {
             return leaving;

@@ -160,6 +160,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         foreach (var table in tables)
         {
             var moved = TableLocalityChanges.Follow(TableLocalityChanges.Forced(table.Info, change), after, ref plan.NextId);
+            moved = change is DatabaseChange.AddRegion ? TableGoals.Raise(core.View, after, moved, core.Host.StatusOf) : moved;
             if (!TableLocalityChanges.AreSame(table.Info, moved) && await AddAsync(scope, plan, table, moved, after) is { } unplaced)
             {
                 return (null, unplaced);
@@ -197,7 +198,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, refused);
         }
 
-        moved = TableLocalityChanges.HideAddedColumn(table.Info, moved);
+        moved = TableGoals.Raise(core.View, database, TableLocalityChanges.HideAddedColumn(table.Info, moved), core.Host.StatusOf);
         if (move.Locality is not null && moved.Becomes is not null
             && await _gathering.CheckAsync(scope, table.Info, moved, database) is { } prevented)
         {

@@ -105,7 +105,7 @@ internal static class TableLocalityChanges
                 Locality = new TableLocality.Global { Except = except.RemoveAll(region => !database.Regions.Contains(region)) },
             },
             HomeRegion = home,
-            EffectiveGoal = table.Spec.Survive ?? database.Survive,
+            EffectiveGoal = TableGoals.Of(database, table),
             Partitions = table.Spec.Locality is TableLocality.RegionalByRow ? ByRow(table, database, ref nextId)
                 : [.. table.Partitions.Select(partition => partition.Id == table.Id ? partition with { Region = home } : partition)],
         };

@@ -30,7 +30,8 @@ internal static class Successors
             return (null, invalid);
         }
 
-        var successor = ColumnChanges.NoteHiddenDrops(table, WithColumns(Empty(database, table, spec, ref nextId), table, origins));
+        var empty = TableGoals.Raise(view, database, Empty(database, table, spec, ref nextId));
+        var successor = ColumnChanges.NoteHiddenDrops(table, WithColumns(empty, table, origins));
         return (new(successor, table, origins, NumberIndex: nextId++) { CopiesRows = change is TableReplacement.Rewrite }, null);
     }
 

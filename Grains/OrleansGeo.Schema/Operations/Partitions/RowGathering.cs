@@ -54,7 +54,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
 
         // The next record gets a version above this node's clock, and so does every row that is written by it.
         return !core.Host.TryObserve(emptyAt) ? new(Obstacle: $"the clock of a leaseholder is too far ahead, at {emptyAt}")
-            : new(PartitionMerge.Next(table, database, core.Host.Clock));
+            : new(TableGoals.Raise(core.View, database, PartitionMerge.Next(table, database, core.Host.Clock)));
     }
 
     // Moves the first rows from a key on. Without a step there are none, at the timestamp that is returned.
