@@ -65,6 +65,13 @@ public sealed record ForeignKeySpec(
     /// </summary>
     [StoredSince(4)]
     internal bool IsFollowing { get; init; }
+
+    /// <summary>
+    /// For a key between two tables that follow: the schema version of its table since which every write has looked for references between
+    /// regions. What was known about these before is void. See docs/adr/0097.
+    /// </summary>
+    [StoredSince(4)]
+    internal int WatchedSince { get; init; }
 }
 
 /// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>

@@ -15,7 +15,7 @@ internal sealed record FoundChild(ImmutableArray<Datum> Key, Datum[] Columns, Lo
 /// child. READ COMMITTED keeps <see cref="AbsentChildren"/> instead. It uses the key or index that begins with most columns of the foreign
 /// key; without one, it scans the whole table.
 /// </summary>
-internal sealed class ChildScans(GatewayServices core, OpenScans scans)
+internal sealed class ChildScans(GatewayServices core, OpenReads reads)
 {
     /// <summary>Test builds only: the commit does not check the spans in which children were sought.</summary>
     public const string BugForgetsSpan = "foreign-keys.forgets-span";
@@ -23,13 +23,28 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
     private const int ScansAtOnce = 128;
     private const int PageRows = 1_000;
 
+    /// <summary>True if a search reads only the children of its parents.</summary>
+    public static bool HasIndex(ForeignKey key) => new Search(key, [], readAt: null, needsWholeRows: false, region: null).IsExact;
+
     /// <summary>Returns the children, or at least so many of them. With a region, it returns only those that are there.</summary>
+    /// <remarks>A cascade may postpone the search in other regions.</remarks>
     public async Task<(List<FoundChild> Children, GeoError? Error)> FindAsync(
         RequestState scope, TransactionState transaction, ForeignKey key, LostParent[] parents, int countMax, bool needsWholeRows,
-        string? region = null)
+        string? region = null, NearCascade? near = null)
     {
+        if (region is null)
+        {
+            (region, var unread) = await new TenantReads(core, reads, transaction).FindRegionOfLostAsync(scope, key, parents);
+            if (unread is not null)
+            {
+                return ([], unread);
+            }
+        }
+
+        var first = region ?? near?.Postpone(key, parents);
         var search = await core.RunAsync(
-            parents.Length > ScansAtOnce, () => new Search(key, parents, transaction.ReadAt, needsWholeRows, region));
+            parents.Length > ScansAtOnce,
+            () => new Search(key, parents, transaction.ReadAt, needsWholeRows, first) { OnlyRegion = region });
         var found = await FindAsync(scope, transaction, search, countMax);
         if (!search.IsExact && (found.Error is null || search.RowsSeen > 0))
         {
@@ -173,7 +188,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
             : new(transaction.Handle, transaction.Database, new()) { Limits = transaction.Limits, Writes = transaction.Writes };
         var statement = KeepsOnlyResult(transaction) ? transaction.Reads.Statement : null;
         statement?.Purpose = ReadPurpose.Query;
-        var (left, error) = await scans.ScanAsync(scope, reader, pages);
+        var (left, error) = await new OpenScans(core, reads).ScanAsync(scope, reader, pages);
         statement?.Purpose = ReadPurpose.Write;
         return (left, error
             ?? (scope.IsOver ? GatewayServices.Deadline("the deadline passed while the children of a foreign key were read")
@@ -183,8 +198,8 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
 
     private static bool KeepsOnlyResult(TransactionState transaction) => transaction.Reads.Statement is { ForgetsQueries: true };
 
-    // The commit checks these spans in all regions; for FOLLOWS, only in the searched one. It checks the rows instead of an index that does
-    // not contain every column of the key, because an update can make a row a child and leave its index entry unchanged.
+    // The commit checks the rows instead of an index that does not contain every column of the key, because an update can make a row a
+    // child and leave its index entry unchanged.
     private AbsentChildren ResultOf(RequestState scope, Search search, HlcTimestamp at)
     {
         var isUsable = search.Index is not { } used || Array.TrueForAll(search.Key.Columns, used.Holds);
@@ -193,7 +208,7 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         foreach (var scan in isUsable ? neighbours.Select(search.Of) : [search.Pattern])
         {
             // A bound may be too large for a key, although values between the bounds are not.
-            var whole = scan with { Index = index?.Spec.Name, Region = search.Key.Spec.IsFollowing ? scan.Region : null };
+            var whole = scan with { Index = index?.Spec.Name, Region = search.OnlyRegion };
             if (TryPlan(scope, search, whole, out var page, out var span) is null
                 || (scan.Prefix.IsEmpty && TryPlan(scope, search, whole with { From = null, To = null }, out page, out span) is null))
             {
@@ -258,6 +273,9 @@ internal sealed class ChildScans(GatewayServices core, OpenScans scans)
         public ForeignKey Key { get; }
 
         public ScanRequest Pattern { get; }
+
+        /// <summary>The region that the commit checks; null for all, also if the others are searched later.</summary>
+        public string? OnlyRegion { get; init; }
 
         /// <summary>The first values of the keys to scan, ascending.</summary>
         public ImmutableArray<Datum>[] Prefixes { get; }

@@ -145,10 +145,11 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         if (orphan is not { Cause: null })
         {
             var earlier = orphan is null ? wanted : wanted.FindAll(one => one.Cause < orphan.Cause);
-            fault = await _steps.Parents.RequireAsync(scope, transaction, earlier) ?? orphan;
+            fault = await _steps.Parents.RequireAsync(scope, transaction, earlier) ?? orphan
+                ?? await new LocalChildrenWatch(core, _steps, scope, transaction).CheckDeferredAsync(wanted);
         }
 
-        transaction.Writes = fault is null ? writes.With(writes.Deferred.Without(isDue)) : writes;
+        transaction.Writes = fault is null ? transaction.Writes.With(writes.Deferred.Without(isDue)) : writes;
         return fault?.Violated is { } violated && due.Exists(one => one.IsOfDisabledTriggers && ForeignKeyName.Of(one.Key) == violated)
             ? fault.DespiteDisabledTriggers()
             : fault;
@@ -232,7 +233,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
         var (actions, rowsMax) = (new ChildActions(key, caller), near is null ? transaction.Limits.RowsMax : NearCascade.RowsMax);
         var (children, error) = await _steps.Children.FindAsync(
-            scope, transaction, key, parents, rowsMax + 1, actions.NeedsWholeRows(parents), near?.Postpone(key, parents));
+            scope, transaction, key, parents, rowsMax + 1, actions.NeedsWholeRows(parents), near: near);
         near?.IsAbandoned |= children.Count > rowsMax;
         if ((error ?? (children.Count > rowsMax || near is { IsAbandoned: true } ? KeySteps.TooManyRows(transaction) : null))
             is { } unread)
@@ -301,6 +302,14 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         }
 
         transaction.Writes = transaction.Writes.With(next);
-        return await _steps.Parents.RequireAsync(scope, transaction, wanted);
+        var fault = await _steps.Parents.RequireAsync(scope, transaction, wanted);
+        if (fault is not null || deferred is not null)
+        {
+            return fault;
+        }
+
+        // This caller has checked the deferred keys at once.
+        var watch = new LocalChildrenWatch(core, _steps, scope, transaction);
+        return await watch.CheckDeferredAsync(wanted.Where(parent => watch.IsDeferred(parent.Key)));
     }
 }

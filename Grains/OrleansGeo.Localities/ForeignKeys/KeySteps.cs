@@ -6,11 +6,13 @@ internal sealed class KeySteps(GatewayServices core, TransactionReads transactio
     /// <summary>More rows are compared beside the gateway's thread. A transaction runs one step at a time, so it stays as it is.</summary>
     public const int RowsOnThreadMax = 128;
 
-    public OpenWriter Writer { get; } = new(core, new(core, transactionReads), rowReads);
+    public OpenReads Reads { get; } = new(core, transactionReads);
 
-    public ChildScans Children { get; } = new(core, new(core, new(core, transactionReads)));
+    public OpenWriter Writer => field ??= new(core, Reads, rowReads);
 
-    public ParentReads Parents { get; } = new(core, transactionReads);
+    public ChildScans Children => field ??= new(core, Reads);
+
+    public ParentReads Parents => field ??= new(core, Reads);
 
     public RowFollowing Following => field ??= new(core, this);
 

@@ -4,11 +4,10 @@ namespace OrleansGeo.Localities;
 /// Finds the parents of new children, and adds them to the <see cref="RequiredParents"/> of their transaction. It reads their newest
 /// versions, and these reads are not the transaction's own. So a change of a parent neither moves its timestamp nor fails its commit.
 /// </summary>
-internal sealed class ParentReads(GatewayServices core, TransactionReads transactionReads)
+internal sealed class ParentReads(GatewayServices core, OpenReads reads)
 {
     private const int KeysAtOnce = 1_000;
 
-    private readonly OpenReads _reads = new(core, transactionReads);
     private HlcTimestamp _latest;
 
     /// <summary>True if a transaction writes a value under one of the keys.</summary>
@@ -29,6 +28,10 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         return null;
     }
 
+    /// <summary>Returns the region of that key.</summary>
+    public static string? RegionOf(TransactionState transaction, WantedParent parent) =>
+        PlaceOf(transaction, parent) is { } place ? parent.RegionOf(place) : null;
+
     /// <summary>Returns null if all parents exist.</summary>
     public Task<ForeignKeyFault?> RequireAsync(RequestState scope, TransactionState transaction, List<WantedParent> wanted) =>
         FindAsync(scope, transaction, wanted, async missing =>
@@ -48,6 +51,19 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     public Task<ForeignKeyFault?> LocateAsync(RequestState scope, TransactionState transaction, List<WantedParent> wanted) =>
         FindAsync(scope, transaction, wanted, missing => ConfirmMissingAsync(scope, transaction, missing));
 
+    /// <summary>Finds those of some parents of one key that are in a region, and leaves the others unknown.</summary>
+    public async Task<GeoError?> LocateInAsync(RequestState scope, TransactionState transaction, WantedParent[] wanted, string region)
+    {
+        wanted[0].Key.AddTo(scope);
+        GeoError? error = null;
+        foreach (var parents in wanted.Chunk(KeysAtOnce).TakeWhile(_ => error is null))
+        {
+            error = await ReadAsync(scope, transaction, parents, (parent, place) => parent.RegionOf(place) == region);
+        }
+
+        return error;
+    }
+
     private async Task<ForeignKeyFault?> FindAsync(
         RequestState scope, TransactionState transaction, List<WantedParent> wanted, Func<WantedParent[], Task<ForeignKeyFault?>> onMissing)
     {
@@ -63,8 +79,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
                 await Task.Yield();
             }
 
-            if ((await ReadAsync(scope, transaction, parents, isNear: true) ?? await ReadAsync(scope, transaction, parents, isNear: false))
-                is { } unread)
+            if ((await ReadAsync(scope, transaction, parents, IsNear) ?? await ReadAsync(scope, transaction, parents, IsFar)) is { } unread)
             {
                 return ForeignKeyFault.Of(parents[0].Key, unread, parents[0].Cause);
             }
@@ -86,12 +101,15 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
 
     private bool IsNear(WantedParent parent, Key place) => parent.Places.Length == 1 || parent.RegionOf(place) == core.Host.Self.Region;
 
-    private async Task<GeoError?> ReadAsync(RequestState scope, TransactionState transaction, WantedParent[] parents, bool isNear)
+    private bool IsFar(WantedParent parent, Key place) => !IsNear(parent, place);
+
+    private async Task<GeoError?> ReadAsync(
+        RequestState scope, TransactionState transaction, WantedParent[] parents, Func<WantedParent, Key, bool> isSought)
     {
         Key[] keys =
         [
             .. parents.Where(parent => !IsKnown(transaction, parent))
-                .SelectMany(parent => StoredPlacesOf(transaction, parent).Where(place => IsNear(parent, place) == isNear))
+                .SelectMany(parent => StoredPlacesOf(transaction, parent).Where(place => isSought(parent, place)))
                 .Distinct().Order(),
         ];
         if (keys.Length == 0)
@@ -124,7 +142,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
             return null;
         }
 
-        return await _reads.MoveTimestampAsync(scope, transaction, _latest);
+        return await reads.MoveTimestampAsync(scope, transaction, _latest);
     }
 
     private async Task<(List<(FoundValue Row, HlcTimestamp ReadAt)> Found, GeoError? Error)> ShareAndReadAsync(
@@ -138,7 +156,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         }
 
         Key[] others = [.. keys.Except(found.Select(static one => one.Row.Key))];
-        var read = await _reads.ReadRangesAsync(scope, transaction, others, at, static _ => HlcTimestamp.Max);
+        var read = await reads.ReadRangesAsync(scope, transaction, others, at, static _ => HlcTimestamp.Max);
         found.AddRange(read.Error is null ? others.Zip(read.ReadAt, (key, readAt) => (read.Found[key], readAt)) : []);
         return (found, read.Error);
     }
@@ -165,7 +183,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
     {
         // A deletion for which the statement has waited is above its timestamp.
         if (transaction.Locks is not null && _latest > transaction.ReadAt
-            && await _reads.MoveTimestampAsync(scope, transaction, _latest) is { } outdated)
+            && await reads.MoveTimestampAsync(scope, transaction, _latest) is { } outdated)
         {
             return ForeignKeyFault.Of(parents[0].Key, outdated, parents[0].Cause);
         }
@@ -180,7 +198,7 @@ internal sealed class ParentReads(GatewayServices core, TransactionReads transac
         }
 
         var unread = names.Keys.Where(place => !transaction.Reads.Rows.ContainsKey(place)).ToHashSet();
-        var (found, error) = await _reads.ReadAsync(scope, transaction, names);
+        var (found, error) = await reads.ReadAsync(scope, transaction, names);
         if (found is null)
         {
             return ForeignKeyFault.Of(parents[0].Key, error!, parents[0].Cause);

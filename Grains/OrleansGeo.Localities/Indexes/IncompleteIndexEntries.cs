@@ -31,9 +31,17 @@ internal sealed class IncompleteIndexEntries
 
     private readonly List<IncompleteEntryChange> _all = [];
 
-    /// <summary>The keys that have to be read, each with its row.</summary>
-    public IEnumerable<(Key Place, (TableDescriptor Table, ImmutableArray<Datum> Key) Row)> Places =>
-        _all.SelectMany(one => one.Places.Select(place => (place, one.Row)));
+    /// <summary>The keys that have to be read. Others may already use the index as a complete one, with <see cref="ShownUuids"/>.</summary>
+    public IEnumerable<NeededEntry> Needed =>
+        from one in _all
+        let isUuid = one.NewEntry?.Key != one.OldEntry?.Key && ShownUuids.Concern(RowLayout.Of(one.Row.Table), one.Index)
+        from place in one.Places
+        let isOfUuid = isUuid && one.ConflictingKeys.Contains(place)
+        select new NeededEntry(place, one.Row.Table, one.Row.Key, MayBeAssumed: false)
+        {
+            IsUuid = isOfUuid,
+            IsElsewhere = isOfUuid && place != one.NewEntry!.Value.Key,
+        };
 
     /// <summary>There are no such changes.</summary>
     public bool IsEmpty => _all.Count == 0;
@@ -42,7 +50,7 @@ internal sealed class IncompleteIndexEntries
 
     /// <summary>
     /// Adds the writes of the entries, once their keys were read. Returns null, or a refusal, for example because another row has the same
-    /// values. The writes are valid while all <see cref="Places"/> are unchanged.
+    /// values. The writes are valid while all <see cref="Needed"/> keys are unchanged.
     /// </summary>
     /// <param name="found">What is stored under these keys.</param>
     /// <param name="writes">Receives the writes.</param>

@@ -36,6 +36,7 @@ internal sealed class IndexChanges
     private readonly List<(Key Name, UniquenessCheck Check)> _uniquenessChecks = [];
     private readonly HashSet<Key> _removedNames = [];
     private readonly HashSet<Key> _addedNames = [];
+    private List<RowIndex>? _nearby;
     private long _addedBytes;
 
     /// <summary>The reason to refuse the request whatever is stored; null without one.</summary>
@@ -112,6 +113,9 @@ internal sealed class IndexChanges
         }
     }
 
+    /// <inheritdoc cref="WritePlanner.CheckOnlyNearby"/>
+    public void CheckOnlyNearby(RowIndex index) => (_nearby ??= []).Add(index);
+
     /// <summary>Returns the entries that must not exist. Call this after all changes were added.</summary>
     public IEnumerable<UniquenessCheck> UniquenessChecks()
     {
@@ -125,7 +129,8 @@ internal sealed class IndexChanges
 
             yield return check;
             var regions = RowLayout.Of(check.Table).Regions;
-            if (check.Index.IsUniqueInPartition || check.Index.IsUniqueInTenant || regions is null || PlantedBug.Is(BugUniqueNearby))
+            if (check.Index.IsUniqueInPartition || check.Index.IsUniqueInTenant || regions is null
+                || _nearby?.Contains(check.Index) == true || PlantedBug.Is(BugUniqueNearby))
             {
                 continue;
             }

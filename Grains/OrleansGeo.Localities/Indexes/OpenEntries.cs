@@ -1,49 +1,38 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Reads the index entries that a step of an open transaction needs, and lets its <see cref="WritePlanner"/> write them. The entries that
-/// would violate a unique index are read like any row, so the commit fails if others have written one since.
+/// Ends a step of an open transaction: it shows that the new keys and unique values are free, and lets the <see cref="WritePlanner"/> write
+/// the index entries.
 /// </summary>
-internal static class OpenEntries
+internal sealed class OpenEntries(GatewayServices core, OpenReads reads, RequestState scope, TransactionState transaction)
 {
     /// <summary>Returns null, or the fault that refuses the step.</summary>
-    public static async ValueTask<WriteFault?> WriteAsync(
-        OpenReads reads, RequestState scope, TransactionState transaction, WritePlanner planner)
+    /// <param name="planner">The step, whose rows are applied.</param>
+    /// <param name="rows">The stored rows that the planner has got. It has taken the other places of new rows as free.</param>
+    public async ValueTask<WriteFault?> WriteAsync(WritePlanner planner, IReadOnlyDictionary<Key, FoundValue>? rows = null)
     {
         if (planner.AreEntriesTooLarge)
         {
             return new(TransactionRefusals.StoresTooMuch);
         }
 
-        if (!planner.ChangesEntries || planner.EntryFault is not null)
+        if (!(planner.ChangesEntries || planner.AddsRowsToRegions) || planner.EntryFault is not null)
         {
             return planner.EntryFault;
         }
 
-        var toRead = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
-        List<Key>? elsewhere = null;
+        var search = new NewKeySearch(core, reads, scope, transaction);
+        foreach (var place in planner.PlacesOfNewRows())
+        {
+            search.Add(place, isRead: rows!.ContainsKey(place.Key));
+        }
+
         foreach (var entry in planner.NeededEntries())
         {
-            toRead[entry.Key] = (entry.Table.Spec.Name, entry.Row);
-            if (entry.IsElsewhere && transaction.Locks is not null)
-            {
-                (elsewhere ??= []).Add(entry.Key);
-            }
-
-            if (entry.MayBeAssumed)
-            {
-                transaction.Reads.AssumeAbsent(entry.Key, entry.Table, entry.Row);
-            }
+            search.Add(entry);
         }
 
-        if (elsewhere is not null
-            && await transaction.Locks!.Keys.ReserveAsync(scope, elsewhere.Distinct().ToDictionary(static key => key, key => toRead[key]))
-                is { } unreserved)
-        {
-            return new(unreserved);
-        }
-
-        var (found, error) = await reads.ReadAsync(scope, transaction, toRead);
+        var (found, error) = await search.RunAsync();
 
         // The row that has a unique value may be expired. Reading it tells the step, which then removes it and begins again.
         if (found is not null && transaction.Tables.HasExpiry)
@@ -53,6 +42,6 @@ internal static class OpenEntries
             (_, error) = await reads.ReadAsync(scope, transaction, owners);
         }
 
-        return error is null ? planner.ApplyEntries(found!) : new(error);
+        return error is null ? planner.CheckNewRows(found!) ?? planner.ApplyEntries(found!) : new(error);
     }
 }

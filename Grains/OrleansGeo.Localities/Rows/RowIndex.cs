@@ -77,11 +77,15 @@ internal sealed class RowIndex
         // If the values determine the partition of the row, or the row itself, they have to be compared only there.
         IsUniqueInPartition = layout.Regions is not { } regions || _restOfKey.Length == 0
             || (regions.FollowsFrom(exact) && !regions.Partitions.Any(layout.Table.SharesRegion));
+        ExactPositions = exact;
         IsUniqueInTenant = !spec.NullsNotDistinct && TenantKeys.AreInOneRegion(layout.Table, exact);
     }
 
     /// <summary>The definition of the index.</summary>
     public IndexSpec Spec { get; }
+
+    /// <summary>The columns in which rows with equal entries have equal stored values.</summary>
+    public int[] ExactPositions { get; }
 
     /// <summary>The state of the index.</summary>
     public IndexState State { get; }

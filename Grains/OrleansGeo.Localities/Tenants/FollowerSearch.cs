@@ -1,6 +1,6 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>A search for the followers that some written parents may have in another region than their own. Pure.</summary>
+/// <summary>A search for the followers or children that some written parents may have in another region than their own. Pure.</summary>
 /// <param name="From">The region to search.</param>
 /// <param name="To">The region of the parents.</param>
 /// <param name="Parents">The parents.</param>
@@ -15,16 +15,13 @@ internal sealed record FollowerSearch(string From, string To, LostParent[] Paren
     /// <summary>Returns the searches for some written rows of the parent of a key. Most writes need none.</summary>
     public static List<FollowerSearch> Of(ForeignKey key, TenantWrite[] rows, WriteBuffer writes)
     {
-        if (!key.Spec.IsFollowing)
-        {
-            return [];
-        }
-
         var searches =
             from row in rows
             let isNew = row.Effect.HasNew(key.ParentColumns)
             where isNew || row.HasMoved
-            let parent = new LostParent(RowReferences.ValuesOf(row.Effect.After, key.ParentColumns)!, Next: null, row.Effect.Cause)
+            let values = RowReferences.ValuesOf(row.Effect.After, key.ParentColumns)
+            where values is not null
+            let parent = new LostParent(values, Next: null, row.Effect.Cause)
             let home = row.RegionIn(writes)
             from region in RegionsToSearch(key, parent, isNew, row.HasRandomKey, writes).Distinct()
             where region != home && key.Child.PartitionIn(region) is not null
@@ -41,9 +38,9 @@ internal sealed record FollowerSearch(string From, string To, LostParent[] Paren
             .. key.Parent.PlacesOf(parent.Values).Where(writes.ContainsKey)
                 .Select(place => key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span))!),
         ];
-        var mayHaveOrphans = isNew && !(isRandom && key.Parent.Index is null) && FollowingKeys.MayHaveOrphans(key.Child.Spec)
-            && !PlantedBug.Is(BugLeavesOrphans);
-        var mayBeMisplaced = homes.Length > 1 && !key.Spec.Valid && !PlantedBug.Is(BugTrustsNewKey);
+        var mayHaveOrphans = isNew && key.Spec.IsFollowing && !(isRandom && key.Parent.Index is null)
+            && FollowingKeys.MayHaveOrphans(key.Child.Spec) && !PlantedBug.Is(BugLeavesOrphans);
+        var mayBeMisplaced = homes.Length > 1 && key.Spec is { IsFollowing: true, Valid: false } && !PlantedBug.Is(BugTrustsNewKey);
 
         // Under a deferred foreign key, the transaction may have written followers before their parent.
         var others = key.Child.Partitions.Where(partition => mayHaveOrphans || mayBeMisplaced

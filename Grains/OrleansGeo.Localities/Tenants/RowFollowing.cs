@@ -12,7 +12,7 @@ namespace OrleansGeo.Localities;
 /// Without a foreign key, followers outlive their parent, and stay where they are. A new parent with the same key takes them along too.
 /// </para>
 /// <para>
-/// A move is no change of the row. It fires no trigger, and the foreign keys never see it, because none contains the region of a follower.
+/// A move is no change of the row. It fires no trigger, and no foreign key acts on it, because none contains the region of a follower.
 /// </para>
 /// </summary>
 internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
@@ -44,11 +44,13 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
     private async Task<ForeignKeyFault?> RunAsync(RequestState scope, TransactionState transaction, bool isEarly)
     {
         var (written, fault) = (transaction.Writes.Unchecked, default(ForeignKeyFault));
+        var placed = new List<TenantWrite[]>();
         for (var depth = 0; fault is null && !transaction.Writes.Unchecked.IsEmpty && !IsCutShort(depth); depth++)
         {
             var writes = transaction.Writes;
             var tables = await core.RunAsync(writes.Unchecked.Count > RowsOnThreadMax, () => TenantWrite.Of(writes));
             transaction.Writes = writes.With([]);
+            placed.AddRange(tables);
             fault = depth > GeoLimits.CascadeDepthMax ? ForeignKeyFault.TooDeep(writes.Unchecked[0].Cause) : null;
             foreach (var rows in depth == 0 ? tables : [])
             {
@@ -61,6 +63,7 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
             }
         }
 
+        fault ??= await new LocalChildrenWatch(core, steps, scope, transaction).RunAsync(placed);
         transaction.Writes = transaction.Writes.With(written);
         return fault;
 
@@ -95,7 +98,8 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
     private async Task<ForeignKeyFault?> FetchFollowersAsync(RequestState scope, TransactionState transaction, TenantWrite[] rows)
     {
         var table = rows[0].Table;
-        foreach (var key in RowLayout.Of(table).References.HasFollowers ? ForeignKey.AllTo(scope.View, table) : [])
+        var keys = RowLayout.Of(table).References.HasFollowers ? ForeignKey.AllTo(scope.View, table) : [];
+        foreach (var key in keys.Where(static key => key.Spec.IsFollowing))
         {
             var searches = await core.RunAsync(rows.Length > RowsOnThreadMax, () => FollowerSearch.Of(key, rows, transaction.Writes));
             foreach (var search in searches)

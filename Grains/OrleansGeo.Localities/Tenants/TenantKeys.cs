@@ -25,21 +25,21 @@ internal static class TenantKeys
             : writes;
     }
 
-    private static StepWrite Narrow(ForeignKey key, TransactionState transaction, StepWrite write)
+    /// <summary>Returns the parent that the primary key of a row names.</summary>
+    public static WantedParent ParentIn(ForeignKey key, ImmutableArray<Datum> row)
     {
-        if (write is not { Write.Kind: WriteKind.Insert, Regional.Home.Region: var region }
-            || write.Row.Places.Any(transaction.Writes.ContainsKey))
-        {
-            return write;
-        }
-
         var keyPositions = RowLayout.Of(key.Child).KeyPositions;
-        var parent = WantedParent.Of(key, Array.ConvertAll(key.Columns, column => write.Row.Key[Array.IndexOf(keyPositions, column)]))!;
+        return WantedParent.Of(key, Array.ConvertAll(key.Columns, column => row[Array.IndexOf(keyPositions, column)]))!;
+    }
 
-        // A parent that the running statement has moved has not fetched its followers yet.
-        return ParentReads.PlaceOf(transaction, parent) is { } place && parent.RegionOf(place) == region
-            && !parent.Places.Any(other => other != place && transaction.Writes.ContainsKey(other))
+    /// <summary>True if a parent was located in a region. One that the running statement has moved has not fetched its followers.</summary>
+    public static bool IsOnlyIn(TransactionState transaction, WantedParent parent, string region) =>
+        ParentReads.PlaceOf(transaction, parent) is { } place && parent.RegionOf(place) == region
+        && !parent.Places.Any(other => other != place && transaction.Writes.ContainsKey(other));
+
+    private static StepWrite Narrow(ForeignKey key, TransactionState transaction, StepWrite write) =>
+        write is { Write.Kind: WriteKind.Insert, Regional.Home.Region: var region } && !write.Row.Places.Any(transaction.Writes.ContainsKey)
+        && IsOnlyIn(transaction, ParentIn(key, write.Row.Key), region)
             ? write with { Row = write.Row.OnlyIn(region) }
             : write;
-    }
 }

@@ -27,8 +27,11 @@ internal sealed record TenantWrite(RowEffect Effect, bool HasRandomKey, bool Nam
     public static bool IsOfTenants(UncheckedWrite write) => RowLayout.Of(write.Row.Table).References.IsOfTenants;
 
     /// <summary>Returns the region in which a transaction has the row now. It may have moved the row since the writes.</summary>
-    public string RegionIn(WriteBuffer writes) =>
-        Table.HomeOf(TableKeys.TableOf(Effect.Row.Places.First(place => writes.Find(place)?.Value is not null).Span))!;
+    public string RegionIn(WriteBuffer writes) => RegionOf(Effect.Row, writes);
+
+    /// <summary>Does the same for any row that the transaction has written and not deleted.</summary>
+    public static string RegionOf(RowLocations row, WriteBuffer writes) =>
+        row.Table.HomeOf(TableKeys.TableOf(row.Places.First(place => writes.Find(place)?.Value is not null).Span))!;
 
     private Datum RegionIn(Datum[] row) => row[RowLayout.Of(Table).Regions!.Position];
 }

@@ -340,7 +340,7 @@ internal sealed partial class TransactionCoordinator(
             if (refresh.Holds && readAt is { } from && (commitAt > from || body.IsStrict))
             {
                 refresh = await transactionReads.RefreshAsync(
-                    scope, new(body.ReadOnlyKeys, body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict);
+                    scope, new(body.KeysToRefresh(commitAt), body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict);
             }
 
             var isRefreshed = refresh is { Holds: true, Error: null };

@@ -187,6 +187,9 @@ internal interface ITransactionBody
     /// <summary>Reads everything that is not written, at or above a timestamp if possible.</summary>
     Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at);
 
+    /// <summary>Returns the <see cref="ReadOnlyKeys"/> that may have changed until a timestamp.</summary>
+    ImmutableArray<Key> KeysToRefresh(HlcTimestamp to) => ReadOnlyKeys;
+
     /// <summary>Converts a refusal to an error. Its position is that among all checks or all writes.</summary>
     GeoError Refusal(RangeOutcome.Refused refused);
 

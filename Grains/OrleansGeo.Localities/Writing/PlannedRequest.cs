@@ -181,6 +181,15 @@ internal sealed class PlannedRequest
         return keys.ToImmutable();
     }
 
+    /// <summary>Returns the places of the rows that it may create with a key that <see cref="ShownUuids"/> concern.</summary>
+    public IEnumerable<Key> GivenUuids(IReadOnlyDictionary<Key, FoundValue> found, RequestOrigin origin) =>
+        from write in _writes
+        let layout = RowLayout.Of(write.Row.Table)
+        where write is { Write.Kind: WriteKind.Put or WriteKind.Insert or WriteKind.Upsert, Row.HasSeveralPlaces: true }
+            && ShownUuids.Concern(layout, layout.KeyPositions) && write.Row.FoundIn(found) is null && !IsNew(write.Row, origin)
+        from place in write.Row.Places
+        select place;
+
     /// <summary>
     /// Returns true if the row of an upsert may be in a place that a first attempt has not read. Its plan then has the defaults of a new
     /// row, so only the next attempt can refuse it.

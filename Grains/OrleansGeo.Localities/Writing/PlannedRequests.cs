@@ -330,7 +330,7 @@ internal sealed partial class PlannedRequests(
         // A request that only reads needs one timestamp for everything. A request that writes gets one when it writes.
         var (latest, others) = (found, await core.RunAsync(request.IsLarge, () => request.KeysToRead(found, origin, isFirst)));
         others = request.IsRead && !others.IsEmpty ? [.. request.Rows.SelectMany(static row => row.Places)] : others;
-        for (; ; others = [])
+        for (var awaited = new HashSet<Key>(); ; others = [])
         {
             // The index entries of a row may be known only once the row was read.
             RequestPlan? plan = null;
@@ -340,12 +340,17 @@ internal sealed partial class PlannedRequests(
             }
 
             Key[] keys = [.. others.Union(plan?.EntriesToRead(isFirst) ?? [])];
-            if (keys.Length == 0)
+            Key[] uuids = [.. request.GivenUuids(found, origin).Concat(plan?.GivenUuids ?? []).Where(awaited.Add)];
+            if (keys.Length == 0 && uuids.Length == 0)
             {
                 return new(found, latest, readAt, null, plan);
             }
 
-            (var rest, readAt, var unread) = await transactionReads.ReadAsync(scope, keys, from, isStrict);
+            keys = keys.Length > 0 ? keys : uuids;
+            var reading = uuids.Length == 0
+                ? transactionReads.ReadAsync(scope, keys, from, isStrict)
+                : ShownUuids.ReadBesideAsync(core, scope, uuids, part => transactionReads.ReadAsync(part, keys, from, false));
+            (var rest, readAt, var unread) = await reading;
             if (rest is null)
             {
                 return new(null, [], readAt, unread);

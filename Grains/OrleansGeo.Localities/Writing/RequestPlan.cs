@@ -36,6 +36,9 @@ internal sealed class RequestPlan
     /// <summary>The stored keys of the request's rows before and after the writes. No other region has to be asked for them.</summary>
     public IEnumerable<Key> StoredKeys => Request.Rows.SelectMany(static row => row.Places).Where(Transaction.State.Reads.Rows.ContainsKey);
 
+    /// <summary>The places of its new unique values that <see cref="ShownUuids"/> concern.</summary>
+    public IEnumerable<Key> GivenUuids => _needed.Where(entry => entry.IsUuid && Refusal is null).Select(static entry => entry.Key);
+
     /// <summary>
     /// Returns the index entries that must still be read, with the other keys that are not written, so that all are valid at one moment.
     /// The first attempt leaves out the entries that its writes check. Later ones read them too, to find out what has prevented it.

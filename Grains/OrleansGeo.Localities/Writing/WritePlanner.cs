@@ -2,15 +2,18 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Localities;
 
-/// <summary>An index entry on which some writes depend.</summary>
+/// <summary>An index entry, or a place of a new row, on which some writes depend.</summary>
 /// <param name="Key">Its stored key.</param>
 /// <param name="Table">Its table.</param>
 /// <param name="Row">The key of the row that needs it.</param>
 /// <param name="MayBeAssumed">It must be absent, and it is written. So the commit can find out instead of a read.</param>
 internal readonly record struct NeededEntry(Key Key, TableDescriptor Table, ImmutableArray<Datum> Row, bool MayBeAssumed)
 {
-    /// <summary>True if it is the place of a new unique value in another region, and so must stay absent.</summary>
+    /// <summary>True if it is the place of a new key or unique value in another region, and so must stay absent.</summary>
     public bool IsElsewhere { get; init; }
+
+    /// <summary>True if it is one of the places of a given value that <see cref="ShownUuids"/> concern.</summary>
+    public bool IsUuid { get; init; }
 }
 
 /// <summary>
@@ -26,6 +29,10 @@ internal readonly record struct NeededEntry(Key Key, TableDescriptor Table, Immu
 internal sealed class WritePlanner(TransactionState transaction, StepWrite[] writes)
 {
     private IndexChanges? _entries;
+    private List<(int Position, Key Target)>? _newRows;
+
+    /// <summary>True if there are <see cref="PlacesOfNewRows"/>.</summary>
+    public bool AddsRowsToRegions => _newRows is not null;
 
     /// <summary>True if <see cref="ApplyEntries"/> has work to do.</summary>
     public bool ChangesEntries => _entries is { } entries && (entries.Writes.Count > 0 || !entries.Incomplete.IsEmpty);
@@ -54,7 +61,12 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
 
         foreach (var check in _entries.UniquenessChecks().Where(check => !IsRandom(check) && !transaction.Writes.ContainsKey(check.Entry)))
         {
-            yield return new(check.Entry, check.Table, check.Row, check.IsWritten) { IsElsewhere = !check.IsWritten };
+            yield return new(check.Entry, check.Table, check.Row, check.IsWritten)
+            {
+                IsElsewhere = !check.IsWritten,
+                IsUuid = ShownUuids.Concern(RowLayout.Of(check.Table), check.Index)
+                    && !writes[check.Position].HasRandomValueIn(check.Index),
+            };
         }
 
         foreach (var (entry, left) in _entries.Writes.Where(one => transaction.Reads.Spans.Contains(one.Key)))
@@ -62,11 +74,48 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
             yield return new(entry, left.Table, left.Row, MayBeAssumed: false);
         }
 
-        foreach (var (place, row) in _entries.Incomplete.Places.Where(one => !transaction.Writes.ContainsKey(one.Place)))
+        foreach (var entry in _entries.Incomplete.Needed.Where(one => !transaction.Writes.ContainsKey(one.Key)))
         {
-            yield return new(place, row.Table, row.Key, MayBeAssumed: false);
+            yield return entry;
         }
     }
+
+    /// <summary>Returns the places of the new rows whose keys other regions may have.</summary>
+    public IEnumerable<NeededEntry> PlacesOfNewRows() =>
+        from added in _newRows ?? []
+        let row = writes[added.Position].Row
+        let layout = RowLayout.Of(row.Table)
+        from place in row.Places
+        select new NeededEntry(place, row.Table, row.Key, MayBeAssumed: false)
+        {
+            IsElsewhere = place != added.Target,
+            IsUuid = ShownUuids.Concern(layout, layout.KeyPositions),
+        };
+
+    /// <summary>Returns null, or the fault of an insert whose key is taken in a place that <see cref="ApplyRows"/> has not got.</summary>
+    public WriteFault? CheckNewRows(IReadOnlyDictionary<Key, FoundValue> found)
+    {
+        foreach (var (position, _) in _newRows ?? [])
+        {
+            if (writes[position].Row.FoundIn(found) is { } taken)
+            {
+                return WriteFault.Of(writes[position].Row.Table, new(position, RefusalReason.Exists, taken.Version));
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the rows whose new unique values other regions may have, for each index.</summary>
+    public (RowIndex Index, RowLocations[] Rows)[] RowsWithNewValues() =>
+    [
+        .. (_entries?.UniquenessChecks() ?? []).Where(check => !check.IsWritten && !IsRandom(check))
+            .GroupBy(static check => check.Index, static check => check.Position)
+            .Select(same => (same.Key, same.Distinct().Select(position => writes[position].Row).ToArray())),
+    ];
+
+    /// <summary>Notes that no other region can have the new values of an index.</summary>
+    public void CheckOnlyNearby(RowIndex index) => _entries!.CheckOnlyNearby(index);
 
     /// <summary>Applies the writes to the rows that the transaction sees. Returns null, or the fault of the first refused one.</summary>
     /// <param name="found">The rows as they are stored. A row that is missing here counts as absent.</param>
@@ -141,7 +190,7 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
             return null;
         }
 
-        var incomplete = _entries.Incomplete.Places.Select(static one => one.Place).Distinct().ToDictionary(static place => place, Seen);
+        var incomplete = _entries.Incomplete.Needed.Select(static one => one.Key).Distinct().ToDictionary(static place => place, Seen);
         if (_entries.Settle(incomplete) is var (refusal, table))
         {
             return WriteFault.Of(table, refusal);
@@ -151,7 +200,7 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
         {
             if (IsRandom(check))
             {
-                transaction.RandomKeys?.Add(check.Entry, check.Table, check.Row);
+                (writes[check.Position].IsShown ? null : transaction.RandomKeys)?.Add(check.Entry, check.Table, check.Row);
             }
             else if (Seen(check.Entry) is { Value: not null } other)
             {
@@ -215,6 +264,11 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
         if (after is not null && target != here?.Key && KeyBlock.AreUsedBy(RowLayout.Of(row.Table)))
         {
             transaction.KeyBlocks.NoteArrival(row, target, here?.Key);
+        }
+
+        if (here is null && step is { Row.HasSeveralPlaces: true, IsNewEverywhere: false } && !row.Places.Any(all.ContainsKey))
+        {
+            (_newRows ??= []).Add((position, target));
         }
 
         all = all.With(target, written);

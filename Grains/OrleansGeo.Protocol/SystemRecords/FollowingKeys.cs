@@ -37,5 +37,9 @@ internal static class FollowingKeys
     /// <summary>False if a valid foreign key shows that each stored row of a following table has its parent.</summary>
     public static bool MayHaveOrphans(TableSpec table) => !TwinsIn(table).Any(static key => key.Valid);
 
+    /// <summary>Returns the other foreign keys of a table that follows. Their parents may be in any region.</summary>
+    public static IEnumerable<ForeignKeySpec> OthersIn(TableSpec table) => Of(table) is null ? []
+        : table.ForeignKeys.Where(static key => !key.IsFollowing).Except(TwinsIn(table));
+
     private static IEnumerable<(int, int)> PairsOf(ForeignKeyLink link) => link.ColumnIds.Zip(link.ParentColumnIds).Order();
 }

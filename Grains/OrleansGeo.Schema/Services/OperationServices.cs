@@ -48,6 +48,7 @@ internal sealed class OperationServices
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),
             new ExpiredRowCleanup(core, rows.Removal),
+            new LocalChildrenJob(core, () => new(core, rows.TransactionReads, fences, tests)),
             new AdvisoryLockCleanup(core, drafts.EndAsync),
             new BackgroundVerification(core, Differences),
         ]);

@@ -137,6 +137,9 @@ internal sealed record SqlTable(
     /// <summary>Null unless its rows follow a parent: the position of the region column, and those that name the parent.</summary>
     public (int Region, ImmutableArray<int> Columns)? Following { get; init; }
 
+    /// <summary>The positions of the columns of each key whose parent may show where a row is. That of FOLLOWS comes first.</summary>
+    public ImmutableArray<(string Parent, ImmutableArray<int> Columns)> PlacingKeys { get; init; } = [];
+
     /// <summary>The names of the tables that have a foreign key to this one.</summary>
     public ImmutableArray<string> ReferencedBy { get; init; } = [];
 

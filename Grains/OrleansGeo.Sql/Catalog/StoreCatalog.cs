@@ -165,6 +165,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             Triggers = StoredTriggers.KindsOf(table),
             Following = layout.References.Following is not { } following ? null
                 : (layout.Regions!.Position, [.. RowReferences.PositionsOf(table, following.Link!.ColumnIds)]),
+            PlacingKeys =
+                [.. TenantReads.KeysOf(view, table).Select(static key => (key.Spec.ReferencedTable, key.Columns.ToImmutableArray()))],
             ReferencedBy = [.. ForeignKey.To(view, table).Select(static key => key.Child.Spec.Name).Distinct()],
         };
     }

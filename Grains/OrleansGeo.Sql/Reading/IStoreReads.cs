@@ -18,10 +18,10 @@ internal interface IStoreReads
     /// <summary>True if <see cref="FindRegionAsync"/> may return a region.</summary>
     bool FindsRegions => false;
 
-    /// <summary>Returns the only region in which a table has the followers of some parents, given by their keys; or null.</summary>
+    /// <summary>Returns the only region in which a table has the rows that name some parents; or null.</summary>
     /// <exception cref="StoreFailedException">The parents could not be read.</exception>
     /// <exception cref="TimestampNeededException">The request was expected to make only one call.</exception>
-    Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) => Task.FromResult<string?>(null);
+    Task<string?> FindRegionAsync(TableDescriptor table, NamedParents parents) => Task.FromResult<string?>(null);
 
     /// <summary>Returns the stored form of a row. It is null or has no value if there is no such row.</summary>
     /// <exception cref="StoreFailedException">The row could not be read.</exception>

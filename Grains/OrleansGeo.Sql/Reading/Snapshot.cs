@@ -34,7 +34,7 @@ internal sealed class Snapshot(
     /// <summary>A transaction asks only the ranges that it reads, so a strong request begins again in one.</summary>
     public bool FindsRegions => !MayAskAllRanges && bound is ReadBound.StrongRead;
 
-    public Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) => throw new TimestampNeededException();
+    public Task<string?> FindRegionAsync(TableDescriptor table, NamedParents parents) => throw new TimestampNeededException();
 
     /// <summary>True if this region can serve all rows of a table. Call it on the gateway's thread.</summary>
     public bool IsNear(TableDescriptor table) =>
@@ -86,7 +86,16 @@ internal sealed class Snapshot(
 
         LeaveIfElsewhere(table, scans[0], isOnlyCall);
         var when = await BoundAsync(isOnlyCall);
+
+        // A transaction asks the other regions for a unique value in one round trip, because it needs no timestamp first.
+        var isNearFirst = FindsRegions && scans is [{ Index: not null } only] && MayEndNearby(table, only);
+        scans = isNearFirst ? [scans[0] with { Region = core.Host.Self.Region }] : scans;
         var pages = await scope.InParallelAsync(scans, (part, scan) => rows.Scans.ScanAsync(part, NameOf(table), scan, when));
+        if (isNearFirst && pages[0] is { IsOk: true, Value.Rows.IsEmpty: true })
+        {
+            throw new TimestampNeededException();
+        }
+
         return Array.ConvertAll(pages, page => ValueOf(page, table));
     }
 
@@ -152,6 +161,10 @@ internal sealed class Snapshot(
         var (entry, row, readAt, error) = await new UniqueReads(core).FindAsync(scope, index, name);
         return (row ?? entry, readAt, error);
     }
+
+    private bool MayEndNearby(TableDescriptor table, ScanRequest scan) => table.Spec.Locality is TableLocality.RegionalByRow
+        && ScanPageBuilder.TryPlan(table, NameOf(table), scan, core.Host, out var page, out _, out _) is null
+        && page.MayEndIn(core.Host.Self.Region);
 
     // The entries of an index and their rows are read one after the other.
     private void LeaveIfElsewhere(TableDescriptor table, ScanRequest scan, bool isOnlyCall)

@@ -111,7 +111,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     IRowCursor IRowSource.Open(TableRead read)
     {
         var calls = _transaction?.ReadsOf(read) ?? reads;
-        if (TenantCursor.ParentsOf(read, calls) is { } parents)
+        if (calls.FindsRegions && NamedParents.Of(read) is { } parents)
         {
             return new TenantCursor(read, parents, IsOnlyRead, _thread, calls, _context) { Near = run.Core.Host.Self.Region };
         }

@@ -6,7 +6,7 @@ using static OrleansGeo.Tests.Simulation.Sql.LockStory;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 
-/// <summary>Tests that a value of gen_random_uuid() needs no other region only while no client can know it.</summary>
+/// <summary>Tests that a value of gen_random_uuid() is stored once, although its transaction may ask no other region.</summary>
 public sealed class GeneratedKeyTests
 {
     private const string Insert = "INSERT INTO orders (n) VALUES (1)";
@@ -45,8 +45,8 @@ public sealed class GeneratedKeyTests
                 var second = _story.Start(_story.Connect(Europe), $"INSERT INTO orders ({column}, n) VALUES ('{value}', 2)");
                 _story.Host.RunFor(1_500);
 
-                // Only RETURNING locks the value, so that the second insert waits.
-                var expected = way.Contains("RETURNING", StringComparison.Ordinal) ? ("", "23505") : ("40001", "");
+                // Only RETURNING locks a key, so that the second insert waits. A unique value is always locked.
+                var expected = column == "token" || way.Contains("RETURNING", StringComparison.Ordinal) ? ("", "23505") : ("40001", "");
                 Assert.True((_story.Send(block, "COMMIT"), _story.Finish(second).Text) == expected, $"{Violation}: {way}");
                 Ok(_story.Host.Query(1, "DELETE FROM orders; DELETE FROM zonal"));
             }
@@ -93,7 +93,7 @@ public sealed class GeneratedKeyTests
             Assert.All(requests, request => Assert.Equal((request, 0), (request, RoundTripsOf(connection, request))));
         }
 
-        var shown = _story.Begin(Europe, ReadCommitted, $"{Insert} RETURNING id");
+        var shown = _story.Begin(Europe, ReadCommitted, $"{Insert}; SELECT id FROM orders WHERE region = 'europe-west1'");
         Assert.Equal(1, RoundTripsOf(shown, "COMMIT"));
     }
 

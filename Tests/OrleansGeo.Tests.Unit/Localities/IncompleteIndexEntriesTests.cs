@@ -59,13 +59,13 @@ public sealed class IncompleteIndexEntriesTests
         var (changes, there) = (new IndexChanges(), Entry("a", 5));
         changes.Add(0, (s_table, [Datum.FromString(id)]), Place(id), Value(before), Value(after));
         var found = new Dictionary<Key, FoundValue> { [there.Key] = new(there.Key, new(3), there.Value) };
-        foreach (var (place, _) in changes.Incomplete.Places)
+        foreach (var (place, _, _, _) in changes.Incomplete.Needed)
         {
             found.TryAdd(place, new(place, HlcTimestamp.Zero, null));
         }
 
         var refused = changes.Settle(found)?.Refusal;
-        Assert.True(refused is not null || changes.Incomplete.Places.Any(one => one.Place == there.Key));
+        Assert.True(refused is not null || changes.Incomplete.Needed.Any(one => one.Key == there.Key));
         return (changes.Writes, refused);
     }
 

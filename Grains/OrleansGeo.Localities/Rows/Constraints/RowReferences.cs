@@ -19,12 +19,16 @@ internal sealed class RowReferences
         ];
         (_layout, IsChild, IsParent) = (layout, !table.Spec.ForeignKeys.IsEmpty, !table.Referrers.IsEmpty);
         (Following, HasFollowers) = (FollowingKeys.Of(table.Spec), table.Referrers.Any(static referrer => referrer.IsFollowing));
+        OtherKeys = [.. FollowingKeys.OthersIn(table.Spec)];
         var region = IsOfTenants ? table.IndexOf(((TableLocality.RegionalByRow)table.Spec.Locality).Column) : -1;
         _isUsed = [.. table.ColumnIds.Select((id, position) => ids.Contains(id) || position == region)];
     }
 
     /// <summary>The key by which the table follows another one, or null.</summary>
     public ForeignKeySpec? Following { get; }
+
+    /// <inheritdoc cref="FollowingKeys.OthersIn"/>
+    public ImmutableArray<ForeignKeySpec> OtherKeys { get; }
 
     /// <summary>True if another table follows this one.</summary>
     public bool HasFollowers { get; }

@@ -131,7 +131,7 @@ internal sealed class KeyLocks(
     public async Task<GeoError?> ReserveAsync(RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> places)
     {
         Key[] keys = [.. places.Keys.Where(key => holder.Locks.FindGranted(key, LockStrength.Share) is null).Order()];
-        if (keys.Length == 0 || !transaction.Reads.Statement!.ForgetsQueries || PlantedBug.Is(BugReservesNothing))
+        if (keys.Length == 0 || PlantedBug.Is(BugReservesNothing))
         {
             return null;
         }

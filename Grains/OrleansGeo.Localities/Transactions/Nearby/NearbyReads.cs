@@ -25,6 +25,9 @@ internal sealed class NearbyReads(GatewayServices core, RowServices rows, KeptWr
     /// <summary>The locks that its statements would have taken. The commit takes those of rows that it does not write.</summary>
     public HashSet<KeyLock> Locks { get; } = [];
 
+    /// <summary>The stored keys for which the commit does <see cref="ShownUuids.AwaitAsync"/>.</summary>
+    public HashSet<Key> GivenUuids { get; } = [];
+
     /// <summary>Does the work of <see cref="TransactionReads.ReadRangesAsync"/>.</summary>
     public async Task<RangeReads> ReadAsync(RequestState scope, Key[] keys, HlcTimestamp atLeast)
     {

@@ -81,6 +81,8 @@ internal sealed class OpenBody : ITransactionBody
         return _conflict is null ? new(at, found, null, error) : new(at, [], Changed, null);
     }
 
+    public ImmutableArray<Key> KeysToRefresh(HlcTimestamp to) => KeyClaims.Unclaimed(_transaction, ReadOnlyKeys, to);
+
     /// <summary>Ends a transaction that has read nearby and writes nothing. Returns null if its reads were all valid at one time.</summary>
     /// <param name="scope">The request.</param>
     /// <param name="mustBeCurrent">They must be valid now, because it has tried to write or to lock.</param>
@@ -135,12 +137,20 @@ internal sealed class OpenBody : ITransactionBody
     // The parents remember their confirmation, so the coordinator needs no further round trip for them.
     private async Task<GeoError?> ValidateAsync(RequestState scope, HlcTimestamp at)
     {
-        RequestState[] parts = [scope.Fork(), scope.Fork()];
+        var uuids = _transaction.Nearby!.GivenUuids;
+        var holder = uuids.Count == 0 ? null : WriteTurn.HolderOf(_core, scope);
+        RequestState[] parts = [scope.Fork(), scope.Fork(), scope.Fork()];
+        var awaiting = holder is null ? null : parts[2].FinishAsync(ShownUuids.AwaitAsync(_core, parts[2], holder, uuids));
         var parents = References is null ? null : parts[0].FinishAsync(References.PrepareAsync(_core, scope, parts[0], at));
         var error = await parts[1].FinishAsync(RefreshNearbyReadsAsync(parts[1], at));
         if (parents is not null && (await parents).Error is { } unshared)
         {
             error ??= unshared;
+        }
+
+        if (awaiting is not null && await awaiting is var (taken, unlocked))
+        {
+            error ??= unlocked ?? ShownUuids.FindConflict(_core, _transaction, taken);
         }
 
         scope.Join(parts);

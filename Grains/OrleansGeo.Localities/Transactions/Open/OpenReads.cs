@@ -24,6 +24,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
     private const int RoundsMax = 16;
 
+    /// <summary>Makes the calls, without a transaction.</summary>
+    public TransactionReads Ranges => transactionReads;
+
     /// <summary>Reads stored rows by key, at the transaction's timestamp. They are added to the transaction's reads.</summary>
     /// <remarks>With <c>isNewest</c>, the leaseholders answer, and the timestamp moves up to the newest versions.</remarks>
     public async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
@@ -91,6 +94,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         RequestState scope, TransactionState transaction, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
     {
         var (changed, writer) = (default(Key?), default(OtherWriter));
+        reads = isNewest ? reads : reads with { Keys = KeyClaims.Unclaimed(transaction, reads.Keys, to) };
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
             Refreshed refresh;

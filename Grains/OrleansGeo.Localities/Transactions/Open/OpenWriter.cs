@@ -72,7 +72,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             Regional: null));
         var planner = new WritePlanner(transaction, writes);
         await core.RunAsync(RowLayout.Of(table).HasCostlyIndexes, planner.AddRowsToIndexes);
-        return await OpenEntries.WriteAsync(reads, scope, transaction, planner);
+        return await new OpenEntries(core, reads, scope, transaction).WriteAsync(planner);
     }
 
     // A transaction runs one step at a time, so another thread may work on it while the step waits.
@@ -130,7 +130,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             var removal = new WritePlanner(transaction, []);
             await removal.RemoveRowsAsync(
                 core, [.. expired.Select(row => (transaction.Tables.ExpiringTableOf(row.Key)!, row))], isHidden: true);
-            if (await OpenEntries.WriteAsync(reads, scope, transaction, removal) is { } unread)
+            if (await new OpenEntries(core, reads, scope, transaction).WriteAsync(removal) is { } unread)
             {
                 return unread;
             }
@@ -167,13 +167,20 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             return new(exceeded);
         }
 
-        return await OpenEntries.WriteAsync(reads, scope, transaction, planner);
+        if (isByRow && !RowLayout.Of(writes[0].Row.Table).References.OtherKeys.IsEmpty
+            && await new LocalValues(core, reads, scope, transaction).NarrowAsync(planner) is { } unread)
+        {
+            return new(unread);
+        }
+
+        return await new OpenEntries(core, reads, scope, transaction).WriteAsync(planner, found);
     }
 
+    // The key of an insert is sought in other regions later, together with its unique values.
     private async ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> FindInRegionsAsync(
         RequestState scope, TransactionState transaction, StepWrite[] writes)
     {
-        foreach (var row in writes.Where(static write => write.IsNewEverywhere).Select(static write => write.Row))
+        foreach (var (row, _, _) in writes.Where(static write => write is { IsNewEverywhere: true, IsShown: false }))
         {
             foreach (var place in row.Places)
             {
@@ -181,7 +188,11 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             }
         }
 
+        var sought = writes.Where(static write => !write.IsNewEverywhere).Select(write =>
+            write is { Write.Kind: WriteKind.Insert, Row.HasSeveralPlaces: true } && !write.Row.Places.Any(transaction.Writes.ContainsKey)
+                ? write.Row.OnlyIn(core.Host.Self.Region)
+                : write.Row);
         return await new TransactionRowLocator(core, reads).FindAsync(
-            scope, transaction, [.. writes.Where(static write => !write.IsNewEverywhere).Select(static write => write.Row)]);
+            scope, transaction, [.. sought.Where(static row => !row.Places.IsEmpty)]);
     }
 }

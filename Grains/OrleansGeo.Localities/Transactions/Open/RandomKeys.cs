@@ -30,7 +30,7 @@ internal sealed class RandomKeys
             _secretByTable.Add(table.Id, keys = []);
         }
 
-        keys.Add(new(stored, table.Spec.Name, row));
+        keys.Add(new(stored, table, row));
         Bytes += HeapSize.EntryBytes + HeapSize.Of(stored);
     }
 
@@ -65,8 +65,14 @@ internal sealed class RandomKeys
     {
         foreach (var keys in PlantedBug.Is(BugTrustsShown) ? [] : _shown.Chunk(GeoLimits.TransactionReadsMax))
         {
-            var rows = keys.DistinctBy(static key => key.Stored).ToDictionary(static key => key.Stored, static key => (key.Table, key.Row));
-            if ((await reads.ReadAsync(scope, transaction, rows)).Error is { } error)
+            var search = new NewKeySearch(core, reads, scope, transaction);
+            foreach (var (stored, table, row) in keys)
+            {
+                var isElsewhere = table.HomeOf(TableKeys.TableOf(stored.Span)) != core.Host.Self.Region;
+                search.Add(new(stored, table, row, MayBeAssumed: false) { IsElsewhere = isElsewhere });
+            }
+
+            if ((await search.RunAsync()).Error is { } error)
             {
                 return error;
             }
@@ -80,5 +86,5 @@ internal sealed class RandomKeys
         return null;
     }
 
-    private sealed record RandomKey(Key Stored, string Table, ImmutableArray<Datum> Row);
+    private sealed record RandomKey(Key Stored, TableDescriptor Table, ImmutableArray<Datum> Row);
 }

@@ -6,8 +6,11 @@ namespace OrleansGeo.Localities;
 /// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
 internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite? Regional)
 {
-    /// <summary>The columns with new random values that no client has seen, for which no other region has to be asked.</summary>
+    /// <summary>The columns with new random values that no client has seen yet, for which no other region has to be asked.</summary>
     public ImmutableArray<int> RandomColumns { get; init; } = [];
+
+    /// <summary>True if the client sees them before the commit. They then count only as <see cref="ShownUuids"/>, under locks.</summary>
+    public bool IsShown { get; init; }
 
     /// <summary>For the insert of an update that is made as a deletion and an insert, the name of the deleted row; else null.</summary>
     public Key? Replaces { get; init; }
@@ -32,7 +35,8 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
         Regional is not null && (HasRandomKey || (Regional.HasGeneratedKey && PlantedBug.Is(RandomKeys.BugTrustsShown)));
 
     /// <summary>True if its key has one of the <see cref="RandomColumns"/>.</summary>
-    public bool HasRandomKey => RowLayout.Of(Row.Table).KeyPositions.AsSpan().ContainsAny(RandomColumns.AsSpan());
+    public bool HasRandomKey => RowLayout.Of(Row.Table) is var layout && layout.KeyPositions.AsSpan().ContainsAny(RandomColumns.AsSpan())
+        && (!IsShown || ShownUuids.Concern(layout, layout.KeyPositions));
 
     /// <summary>True for a write that is allowed if there is no row, and whose place is then known.</summary>
     public bool NeedsNoRow => Write.Kind is WriteKind.Put or WriteKind.Insert or WriteKind.Upsert
@@ -98,7 +102,8 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
 
     /// <summary>True if an index has one of the <see cref="RandomColumns"/>.</summary>
     public bool HasRandomValueIn(RowIndex index) =>
-        !RandomColumns.IsEmpty && index.KeyPositions.Take(index.Spec.Columns.Length).Any(RandomColumns.Contains);
+        !RandomColumns.IsEmpty && index.KeyPositions.Take(index.Spec.Columns.Length).Any(RandomColumns.Contains)
+        && (!IsShown || ShownUuids.Concern(RowLayout.Of(Row.Table), index));
 
     /// <summary>Returns the stored key of the row if the write creates it.</summary>
     /// <param name="caller">The region of new rows that name none.</param>

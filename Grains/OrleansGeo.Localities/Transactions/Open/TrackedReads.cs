@@ -15,6 +15,9 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
     /// <summary>The key was read before the transaction, and is never refreshed; see <see cref="GuardedTransaction"/>.</summary>
     public bool IsGuard { get; init; }
 
+    /// <summary>The timestamp up to which the key stays absent without a refresh; see <see cref="KeyClaims"/>.</summary>
+    public HlcTimestamp? ClaimedUntil { get; init; }
+
     /// <summary>The stored row, if the transaction keeps it.</summary>
     public byte[]? Value { get; init; }
 }
@@ -51,6 +54,8 @@ internal sealed class TrackedReads(TransactionState transaction)
     public bool HasUnlisted { get; set; }
 
     public bool HasAssumed { get; private set; }
+
+    public bool HasClaims { get; private set; }
 
     /// <summary>The reads of the running statement, if they may be taken back; else null.</summary>
     public StatementReads? Statement { get; set; }
@@ -95,6 +100,15 @@ internal sealed class TrackedReads(TransactionState transaction)
 
     /// <summary>Sets the version of a row that was read before it had one.</summary>
     public void SetVersion(Key key, HlcTimestamp version) => _rows[key] = _rows[key] with { Version = version };
+
+    /// <summary>Sets <see cref="ReadRow.ClaimedUntil"/>, if the key was read as absent.</summary>
+    public void NoteClaim(Key key, HlcTimestamp until)
+    {
+        if (_rows.TryGetValue(key, out var row) && row.Version == HlcTimestamp.Zero)
+        {
+            (_rows[key], HasClaims) = (row with { ClaimedUntil = until }, true);
+        }
+    }
 
     /// <summary>Removes a row from the reads.</summary>
     public void ForgetRow(Key key)

@@ -33,7 +33,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var altered = table.Info;
-        error = TableEdits.TryAlter(alteration, ref altered) ?? FollowingRules.CheckAlteration(table.Info, altered)
+        error = TableEdits.TryAlter(alteration, ref altered) ?? FollowingRules.CheckAlteration(core.View, table.Info, altered)
             ?? await CheckVersionAsync(scope, alteration, altered);
         if (error is null && alteration is TableAlteration.DropFormerName)
         {

@@ -68,11 +68,19 @@ internal static class FollowingRules
     public static bool IsWeakened(TableSpec before, TableSpec after) => FollowingKeys.Of(before) is { IsTentative: false }
         && (FollowingKeys.Of(after) is null || (!FollowingKeys.MayHaveOrphans(before) && FollowingKeys.MayHaveOrphans(after)));
 
-    /// <summary>Refuses such a change where nodes may use both definitions for a while. A draft can make it.</summary>
-    public static GeoError? CheckAlteration(TableDescriptor before, TableDescriptor after)
+    /// <summary>Returns the keys of a table for which <see cref="LocalChildren.AreWatched"/>, if their parents are known.</summary>
+    public static IEnumerable<ForeignKeySpec> WatchedKeysOf(TableDescriptor child, Func<long, TableDescriptor?> findTable) =>
+        FollowingKeys.OthersIn(child.Spec)
+            .Where(key => findTable(key.Link!.Parent) is { } parent && FollowingKeys.Of(parent.Spec) is not null);
+
+    /// <summary>
+    /// Refuses such a change, and the loss of such a key, where nodes may use both definitions for a while. A draft can make it.
+    /// </summary>
+    public static GeoError? CheckAlteration(SystemView view, TableDescriptor before, TableDescriptor after)
     {
         var kept = after.Spec.ForeignKeys.RemoveAll(key => !key.Link!.ColumnIds.All(after.ColumnIds.Contains));
-        return !IsWeakened(before.Spec, after.Spec with { ForeignKeys = kept }) ? null : DefinitionErrors.Of(
+        var keepsWatched = WatchedKeysOf(before, id => view.TableOf(id)?.Info).All(key => kept.Any(one => one.Name == key.Name));
+        return keepsWatched && !IsWeakened(before.Spec, after.Spec with { ForeignKeys = kept }) ? null : DefinitionErrors.Of(
             SqlStates.DependentObjects,
             "used-by-follows",
             $"the FOLLOWS clause of {before.Spec.Name} needs that column or foreign key: first set the locality without that clause, "

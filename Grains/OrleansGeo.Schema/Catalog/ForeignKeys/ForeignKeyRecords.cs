@@ -15,10 +15,13 @@ internal sealed class ForeignKeyRecords
     /// <summary>Test builds only: the ranges of a parent accept the version of its record that does not know a new foreign key.</summary>
     public const string BugParentUnfenced = "foreign-keys.parent-unfenced";
 
+    /// <summary>Test builds only: a grant of <see cref="LocalChildren"/> outlasts a time in which no write has looked at it.</summary>
+    public const string BugKeepsWatch = "local-children.keeps-old-grant";
+
     private readonly SortedDictionary<long, TableRecord> _before = [];
     private readonly SortedDictionary<long, TableDescriptor> _after = [];
     private readonly Dictionary<long, int> _positions = [];
-    private readonly HashSet<long> _fencedParents = [];
+    private readonly HashSet<long> _fenced = [];
     private readonly SystemView _view;
 
     // It reads only the written tables, their parents and their children, so its cost does not grow with the catalog.
@@ -72,6 +75,7 @@ internal sealed class ForeignKeyRecords
             }
         }
 
+        records.BeginWatches();
         return (new(records.Complete(writes)), null);
     }
 
@@ -146,7 +150,7 @@ internal sealed class ForeignKeyRecords
 
             if (parent!.Id != child.Id && (given.Link is null || !_before.ContainsKey(child.Id)))
             {
-                _fencedParents.Add(parent.Id);
+                _fenced.Add(parent.Id);
             }
 
             if (given.Link is not null && ForeignKeyRules.EndsPadding(key, child, ChangeOf(parent)))
@@ -165,11 +169,29 @@ internal sealed class ForeignKeyRecords
         if (_before.GetValueOrDefault(child.Id)?.Info is { } earlier && FollowingRules.IsWeakened(earlier.Spec, child.Spec)
             && FollowingKeys.Of(earlier.Spec)!.Link!.Parent is var followed && _after.ContainsKey(followed))
         {
-            _fencedParents.Add(followed);
+            _fenced.Add(followed);
         }
 
         _after[child.Id] = IsChanged(child.Id) || !keys.SequenceEqual(child.Spec.ForeignKeys) ? ForeignKeyStates.With(child, keys) : child;
         return null;
+    }
+
+    // No writer may use an earlier record of either table when the children of a key are found to be local.
+    private void BeginWatches()
+    {
+        foreach (var child in _after.Values.Where(static table => FollowingKeys.Of(table.Spec) is not null).ToArray())
+        {
+            var before = _before.GetValueOrDefault(child.Id)?.Info;
+            var earlier = before is null ? [] : FollowingRules.WatchedKeysOf(before, id => _before.GetValueOrDefault(id)?.Info);
+            var begun = FollowingRules.WatchedKeysOf(child, _after.GetValueOrDefault)
+                .Where(key => !earlier.Any(old => (old.Link!.Parent, old.WatchedSince) == (key.Link!.Parent, key.WatchedSince))).ToArray();
+            if (begun.Length > 0 && !PlantedBug.Is(BugKeepsWatch))
+            {
+                var next = _positions.ContainsKey(child.Id) ? child : IndexSteps.Newer(child);
+                _after[child.Id] = ForeignKeyStates.Change(next, begun.Contains, key => key with { WatchedSince = next.SchemaVersion });
+                _fenced.UnionWith(begun.Select(static key => key.Link!.Parent).Append(child.Id));
+            }
+        }
     }
 
     // The lowest rank that puts the key after all others to its parent.
@@ -200,9 +222,9 @@ internal sealed class ForeignKeyRecords
             {
                 all[position] = all[position] with { Value = SystemRecords.Encode(next) };
             }
-            else if (_fencedParents.Contains(id) || !TableLocalityChanges.AreSame(_before[id].Info, next))
+            else if (_fenced.Contains(id) || !TableLocalityChanges.AreSame(_before[id].Info, next))
             {
-                var isFenced = _fencedParents.Contains(id) && !PlantedBug.Is(BugParentUnfenced);
+                var isFenced = _fenced.Contains(id) && !PlantedBug.Is(BugParentUnfenced);
                 all.Add(IndexRequests.Write(
                     _before[id], isFenced ? IndexSteps.Newer(next) : next with { SchemaVersion = next.SchemaVersion + 1 }));
             }

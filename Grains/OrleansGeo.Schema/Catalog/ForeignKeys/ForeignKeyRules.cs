@@ -13,6 +13,7 @@ internal static class ForeignKeyRules
         Columns = key.Columns.IsDefault ? [] : key.Columns,
         ReferencedColumns = key.ReferencedColumns.IsDefault ? [] : key.ReferencedColumns,
         Link = null,
+        WatchedSince = 0,
     };
 
     /// <summary>Resolves the names of a new key. Returns null if the key is possible.</summary>

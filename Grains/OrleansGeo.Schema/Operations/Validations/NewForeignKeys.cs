@@ -47,6 +47,9 @@ internal sealed class NewForeignKeys(TableDescriptor table, ForeignKey[] keys, s
             IndexSteps.Newer(table), table.Spec.ForeignKeys.Where(key => !(key.IsTentative && key.Validation == operation))),
         isValid: false);
 
-    private TableDescriptor Settle(TableDescriptor next, bool isValid) =>
-        ForeignKeyStates.Change(next, key => key.Validation == operation, key => ForeignKeyStates.Settled(key, isValid));
+    // Rows may have been lost or restored since a grant of LocalChildren was given.
+    private TableDescriptor Settle(TableDescriptor next, bool isValid) => ForeignKeyStates.Change(
+        next,
+        key => key.Validation == operation,
+        key => ForeignKeyStates.Settled(key, isValid) with { WatchedSince = key.WatchedSince == 0 ? 0 : next.SchemaVersion });
 }

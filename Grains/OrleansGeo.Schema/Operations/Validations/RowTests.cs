@@ -67,8 +67,12 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
         var rowsMax = constraint.RewritesValues ? ValueRewrites.ValuesMax
             : constraint.Following is null ? RowsPerPage
             : FollowerGathering.RowsMax;
-        return reads.AskAsync(scope, span.Start, false, pin, new RangeOperation.Scan(span, pin.At, false, rowsMax, BytesPerPage));
+        return ReadPageAsync(scope, span, pin, rowsMax);
     }
+
+    /// <summary>Does the same for rows that are only read.</summary>
+    public Task<CallEnd> ReadPageAsync(RequestState scope, KeySpan span, FixedReadTimestamp pin, int rowsMax = RowsPerPage) =>
+        reads.AskAsync(scope, span.Start, false, pin, new RangeOperation.Scan(span, pin.At, false, rowsMax, BytesPerPage));
 
     /// <summary>Returns the first fault of some rows, or the call that could not read their parents.</summary>
     /// <param name="scope">The state of the request.</param>

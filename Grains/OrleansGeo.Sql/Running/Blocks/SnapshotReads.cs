@@ -69,7 +69,7 @@ internal sealed class SnapshotReads(PartRun run, BlockSnapshot snapshot, Transac
 
     public bool FindsRegions => true;
 
-    public Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) =>
+    public Task<string?> FindRegionAsync(TableDescriptor table, NamedParents parents) =>
         CallAsync(table, () => _reads.FindRegionAsync(table, parents));
 
     public async ValueTask<FoundValue?> FindAsync(RowSearch search) =>

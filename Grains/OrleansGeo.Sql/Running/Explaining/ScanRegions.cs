@@ -10,8 +10,9 @@ internal static class ScanRegions
     public static string Describe(ScanNode scan, EvaluationContext context) => StoreCatalog.InfoOf(scan.Table) switch
     {
         { Spec.Locality: TableLocality.Global } => "global: read in every region",
-        var table when FollowingKeys.Of(table.Spec) is { Valid: true } key && NamesParents(scan) =>
-            $"regional by row: the region of the parent in {QualifiedNames.LocalOf(key.ReferencedTable)}",
+        _ when KeyNamedBy(scan) is { } key =>
+            $"regional by row: the region of the parent in {QualifiedNames.LocalOf(scan.Table.PlacingKeys[key].Parent)}"
+            + (key == 0 ? "" : ", unless rows of other regions refer to its rows"),
         { Spec.Locality: TableLocality.RegionalByRow } =>
             $"regional by row: {string.Join(", ", Of(scan, context).Select(static one => one.Region).Distinct())}",
         var table => $"region: {table.HomeRegion}",
@@ -29,8 +30,9 @@ internal static class ScanRegions
         .Where(static one => one is { IsSingleValue: true, Form: KeyForm.Values, Column.IsPlain: true })
         .Select(static one => (one.Column.Column, one.Values[0]));
 
-    private static bool NamesParents(ScanNode scan) =>
-        scan.Table.Following?.Columns.All(column => EqualitiesOf(scan).Any(one => one.Position == column)) == true;
+    private static int? KeyNamedBy(ScanNode scan) => scan.Table.PlacingKeys.Index()
+        .Where(key => key.Item.Columns.All(column => EqualitiesOf(scan).Any(one => one.Position == column)))
+        .Select(static key => (int?)key.Index).FirstOrDefault();
 
     private static Expression Inlined(Expression value, PlanNode input) => input switch
     {

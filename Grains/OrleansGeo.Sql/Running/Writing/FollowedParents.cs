@@ -20,7 +20,7 @@ internal sealed class FollowedParents(GatewayServices core, RowServices rows, Re
         var ofRows = await core.RunAsync(keys.Count > KeySteps.RowsOnThreadMax, () => keys.ConvertAll(one => WantedParent.Of(key, one)));
         List<WantedParent> parents = [.. ofRows.OfType<WantedParent>().DistinctBy(static parent => parent.Places.FirstOrDefault())];
         await LeaveIfElsewhereAsync(parents);
-        Check((await new ParentReads(core, rows.TransactionReads).LocateAsync(scope, transaction, parents))?.Whole);
+        Check((await new ParentReads(core, new(core, rows.TransactionReads)).LocateAsync(scope, transaction, parents))?.Whole);
         foreach (var parent in parents)
         {
             if (ParentReads.PlaceOf(transaction, parent) is { } place)
@@ -33,14 +33,14 @@ internal sealed class FollowedParents(GatewayServices core, RowServices rows, Re
     }
 
     /// <inheritdoc cref="IStoreReads.FindRegionAsync"/>
-    public async Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> keys)
+    public async Task<string?> FindRegionAsync(TableDescriptor table, NamedParents named)
     {
-        if (TenantReads.KeyOf(scope.View, table) is not { } key)
+        if (TenantReads.KeysOf(scope.View, table).FirstOrDefault(one => named.Columns.SequenceEqual(one.Columns)) is not { } key)
         {
             return null;
         }
 
-        WantedParent[] parents = [.. keys.Select(one => WantedParent.Of(key, one)!)];
+        WantedParent[] parents = [.. named.Values.Select(one => WantedParent.Of(key, one)!)];
         await LeaveIfElsewhereAsync(parents);
         var (region, error) = await new TenantReads(core, new(core, rows.TransactionReads), transaction).FindRegionAsync(scope, parents);
         Check(error);

@@ -57,7 +57,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             ? new(([true], null))
             : FindAndLockAsync(scope, rows, locking, strength);
 
-    /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
+    /// <summary>Locks the rows of writes before these are applied. A random key that no client sees is taken as free instead.</summary>
     public async ValueTask<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
     {
         if (writes is [{ Write.Kind: not WriteKind.Insert, Row.Places: [var place] } only]
@@ -73,7 +73,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             {
                 changed.Add(write);
             }
-            else if (!write.HasRandomKey && !write.IsNewEverywhere)
+            else if (write.IsShown || (!write.HasRandomKey && !write.IsNewEverywhere))
             {
                 inserts.Add((write.Row, write.NewPlace(caller)));
             }
@@ -96,7 +96,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             return null;
         }
 
-        return await LockNewRowsAsync(scope, inserts);
+        return (await Transaction.LockAsync(scope, Named(inserts), new(LockStrength.NoKeyUpdate), isNeeded: true)).Error;
     }
 
     /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
@@ -145,19 +145,6 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
     // An optimistic transaction, and one in a cluster that is being upgraded, locks only the rows.
     private bool ConcernsKeys(TableDescriptor table, LockStrength strength) => state.Locks is not null
         && (strength == LockStrength.KeyShare || (strength == LockStrength.Update && !table.Referrers.IsEmpty));
-
-    private async ValueTask<GeoError?> LockNewRowsAsync(RequestState scope, List<(RowLocations Row, Key Place)> rows)
-    {
-        var (_, error) = await Transaction.LockAsync(scope, Named(rows), new(LockStrength.NoKeyUpdate), isNeeded: true);
-        if (error is not null || state.Locks is null || !rows.Exists(static one => one.Row.HasSeveralPlaces))
-        {
-            return error;
-        }
-
-        // A key that is taken here needs no other region to fail.
-        return await Transaction.Keys.ReserveAsync(scope, Named(rows.Where(one => state.Reads.Kept(one.Place)?.Value is null)
-            .SelectMany(static one => one.Row.Places, static (one, place) => (one.Row, place))));
-    }
 
     private async ValueTask<(bool[] IsTaken, GeoError? Error)> FindAndLockAsync(
         RequestState scope, RowLocations[] rows, RowLocking locking, LockStrength strength, bool isWrite = false)
@@ -209,7 +196,7 @@ internal sealed class LockingReads(TransactionAccess reads, StatementLocks locks
 
     public bool FindsStoredRows(TableDescriptor table, bool isOnlyCall) => reads.FindsStoredRows(table, isOnlyCall);
 
-    public async Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents)
+    public async Task<string?> FindRegionAsync(TableDescriptor table, NamedParents parents)
     {
         using var read = locks.BeginRead(locking, strength: null);
         return await reads.FindRegionAsync(table, parents);

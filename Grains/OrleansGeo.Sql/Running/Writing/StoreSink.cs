@@ -187,6 +187,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
         var writes = new TableWrites(described, target, run.Prepared, isDivided: changes.Length > stepRows / 2)
         {
             ShowsResults = transaction!.ShowsResults,
+            LocksShownUuids = transaction.LocksShownUuids,
         };
         for (var first = 0; first < changes.Length; first += stepRows)
         {

@@ -28,6 +28,9 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
     /// <inheritdoc cref="TransactionAccess.ShowsResults"/>
     public bool ShowsResults { get; init; }
 
+    /// <inheritdoc cref="TransactionAccess.LocksShownUuids"/>
+    public bool LocksShownUuids { get; init; }
+
     /// <summary>Adds changes.</summary>
     /// <param name="changes">The changes, with their positions in the statement.</param>
     /// <param name="keys">The key of each update among them.</param>
@@ -41,8 +44,12 @@ internal sealed class TableWrites(SqlTable described, TableDescriptor target, Pr
             switch (change)
             {
                 case RowChange.Insert insert:
-                    var secret = insert.IsReturned && ShowsResults ? [] : insert.RandomColumns;
-                    _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = secret });
+                    var isShown = insert.IsReturned && ShowsResults;
+                    _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with
+                    {
+                        RandomColumns = isShown && !LocksShownUuids ? [] : insert.RandomColumns,
+                        IsShown = isShown,
+                    });
                     break;
                 case RowChange.Update update:
                     Add(update, _layout.AsStored(keys[next]), stored[next++] ?? throw TransactionAccess.WrongAssumption());

@@ -88,6 +88,9 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <summary>True if the client gets the results of the statement before the commit.</summary>
     public bool ShowsResults => _state.RandomKeys is { AreResultsHeld: false } && !PlantedBug.Is(RandomKeys.BugTrustsShown);
 
+    /// <summary>True if it may rely on <see cref="ShownUuids"/>. Nodes of the previous release do not wait for these locks.</summary>
+    public bool LocksShownUuids => Locks is not null && _state.Nearby is null && _core.View.Version >= ClusterVersion.Fourth;
+
     public bool HasAssumed => IsBlind || _state.Reads.HasAssumed;
 
     /// <summary>The estimated memory of its reads and writes.</summary>
@@ -241,15 +244,14 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <summary>Applies writes to one table. If one is refused, the transaction must not be committed.</summary>
     public async ValueTask<bool> WriteAsync(StepWrite[] writes)
     {
-        writes = TenantKeys.Narrow(_scope.View, _state, writes);
         if (_mayLeave)
         {
             LeaveIfElsewhere(writes[0].Row.Table, PlacesOf(writes));
         }
 
-        if (KeyBlock.AreUsedBy(RowLayout.Of(writes[0].Row.Table)))
+        if (writes[0].Regional is not null)
         {
-            writes = await NarrowAsync(writes);
+            writes = await new NewRowPlaces(_core, _reads, _scope, _state).NarrowAsync(writes, Locks, _caller);
         }
 
         if (Locks is not null && await Locks.LockRowsAsync(_scope, writes, _caller) is { } notLocked)
@@ -281,7 +283,7 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
     /// <inheritdoc cref="FollowedParents.LocateAsync"/>
     public Task<string?[]> LocateParentsAsync(TableDescriptor table, List<Datum[]> parents) => Parents().LocateAsync(table, parents);
 
-    public Task<string?> FindRegionAsync(TableDescriptor table, List<Datum[]> parents) => Parents().FindRegionAsync(table, parents);
+    public Task<string?> FindRegionAsync(TableDescriptor table, NamedParents parents) => Parents().FindRegionAsync(table, parents);
 
     /// <inheritdoc cref="LargeWriteRules.CheckAsync"/>
     public Task<GeoError?> CheckSizeAsync(PartRun run, int changes, long bytes) => LargeWriteRules.CheckAsync(run, _state, changes, bytes);
@@ -343,14 +345,6 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
 
         Snapshot?.RequireCascadesSeen(firstCascaded);
         return true;
-    }
-
-    private async Task<StepWrite[]> NarrowAsync(StepWrite[] writes)
-    {
-        var (narrowed, error) = await new KeyBlockReads(_core, _reads, _scope, _state)
-            .NarrowAsync(writes, Locks is null ? null : some => Locks.LockRowsAsync(_scope, some, _caller));
-        SqlErrors.ThrowIf(error is null ? null : RowErrors.OfRefusal(error));
-        return narrowed;
     }
 
     private FollowedParents Parents()
