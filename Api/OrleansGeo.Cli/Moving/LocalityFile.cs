@@ -5,12 +5,11 @@ using OrleansGeo.Sql;
 namespace OrleansGeo.Cli.Moving;
 
 /// <summary>The localities of tables. Each line has a table and what follows <c>LOCALITY</c>, with comments of SQL.</summary>
-internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string, string> localities)
+internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string, LocalityLine> localities)
 {
-    private const string ByRow = "REGIONAL BY ROW AS ";
-
     /// <summary>The content without its comments, in the order of the tables.</summary>
-    public ImmutableArray<string> Lines => [.. localities.Select(static pair => $"{pair.Key} {pair.Value}").Order(StringComparer.Ordinal)];
+    public ImmutableArray<string> Lines =>
+        [.. localities.Values.Select(static line => $"{line.Table} {line.Text}").Order(StringComparer.Ordinal)];
 
     /// <summary>Reads a file.</summary>
     public static LocalityFile Read(string path)
@@ -32,46 +31,29 @@ internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string
     /// <summary>Reads the lines of a file.</summary>
     public static LocalityFile Parse(string path, IEnumerable<string> lines)
     {
-        var localities = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        foreach (var (index, line) in lines.Index())
+        var localities = ImmutableSortedDictionary.CreateBuilder<string, LocalityLine>(StringComparer.Ordinal);
+        foreach (var line in lines.Select((text, index) => LocalityLine.Parse(path, index + 1, text)).OfType<LocalityLine>())
         {
-            var pieces = PiecesOf(line);
-            if (pieces is [])
+            if (!localities.TryAdd(line.Table, line))
             {
-                continue;
-            }
-
-            var words = pieces.ConvertAll(piece => line[piece.Start..piece.End]);
-            if (words is not [_, ".", _, var kind, ..] || kind.ToUpperInvariant() is not ("GLOBAL" or "REGIONAL") || words.Contains(";")
-                || pieces[^1].Kind == SqlPieceKind.Unclosed || line.Contains('\0', StringComparison.Ordinal))
-            {
-                throw CommandFailedException.Usage(
-                    $"{path}, line {index + 1}: write SCHEMA.TABLE and a locality, such as 'public.prices GLOBAL', without a semicolon");
-            }
-
-            // The tables are copied and changed in any order, so a row could arrive before its parent.
-            if (words.Skip(6).SkipLast(1).Contains("FOLLOWS", StringComparer.OrdinalIgnoreCase))
-            {
-                throw CommandFailedException.Usage(
-                    $"{path}, line {index + 1}: a move cannot use FOLLOWS; add that clause with ALTER TABLE after the move has finished");
-            }
-
-            // Keywords are single words here, so that the rule for regions is found in any spelling.
-            var isByRow = words.Count > 7 && $"{string.Join(' ', words[3..7])} ".Equals(ByRow, StringComparison.OrdinalIgnoreCase);
-            var locality = isByRow ? ByRow + line[pieces[7].Start..pieces[^1].End] : line[pieces[3].Start..pieces[^1].End];
-            if (!localities.TryAdd(string.Concat(words[..3]), locality))
-            {
-                throw CommandFailedException.Usage($"{path}, line {index + 1}: an earlier line has {string.Concat(words[..3])} too");
+                throw LocalityLine.Mistake(path, line.Number, $"an earlier line has {line.Table} too");
             }
         }
 
-        return new(path, localities.ToImmutable());
+        var file = new LocalityFile(path, localities.ToImmutable());
+        foreach (var line in localities.Values.OrderBy(static line => line.Number))
+        {
+            file.CheckParent(line);
+        }
+
+        return file;
     }
 
     /// <summary>Adds a locality to a <c>CREATE TABLE</c> of pg_dump. A rule with <c>CASE</c> becomes a hidden column.</summary>
     public static string AddTo(string creation, string locality)
     {
-        var first = locality.StartsWith(ByRow, StringComparison.Ordinal) ? SqlPiece.Read(locality, ByRow.Length) : default;
+        const string ByRule = LocalityLine.ByRule;
+        var first = locality.StartsWith(ByRule, StringComparison.Ordinal) ? SqlPiece.Read(locality, ByRule.Length) : default;
         if (!locality[first.Start..first.End].Equals("CASE", StringComparison.OrdinalIgnoreCase))
         {
             return $"{creation} LOCALITY {locality}";
@@ -79,14 +61,25 @@ internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string
 
         // The parenthesis after the columns is the last one that begins a line. A hidden column at the end changes no position.
         var column = $",\n    crdb_region crdb_internal_region NOT VISIBLE AS ({locality[first.Start..]}) STORED";
-        return $"{creation.Insert(creation.LastIndexOf("\n)", StringComparison.Ordinal), column)} LOCALITY {ByRow}crdb_region";
+        return $"{creation.Insert(creation.LastIndexOf("\n)", StringComparison.Ordinal), column)} LOCALITY {ByRule}crdb_region";
     }
 
-    /// <summary>Returns the locality of a table; null if the file has none.</summary>
-    public string? Of(SourceTable table) => localities.GetValueOrDefault(table.Name);
+    /// <summary>Returns the line of a table; null if the file has none.</summary>
+    public LocalityLine? Of(SourceTable table) => localities.GetValueOrDefault(table.Name);
 
-    /// <summary>Returns whether the values of a table choose the regions of its rows.</summary>
-    public bool HasRuleFor(SourceTable table) => Of(table)?.StartsWith(ByRow, StringComparison.Ordinal) == true;
+    /// <summary>Returns the lines with <c>FOLLOWS</c>. Each comes after that of its parent.</summary>
+    public IEnumerable<LocalityLine> ListFollowers() =>
+        localities.Values.Where(static line => line.Parent is not null).OrderBy(line => AncestorsOf(line).Count());
+
+    /// <summary>Returns the lines of the parent of a table, of its parent, and so on.</summary>
+    public IEnumerable<LocalityLine> AncestorsOf(LocalityLine line)
+    {
+        // The limit ends a cycle.
+        for (var left = localities.Count; left > 0 && line.Parent is { } name && localities.TryGetValue(name, out var parent); left--)
+        {
+            yield return line = parent;
+        }
+    }
 
     /// <summary>Fails if the file names another table than these.</summary>
     public void CheckNames(IEnumerable<SourceTable> tables)
@@ -97,14 +90,19 @@ internal sealed class LocalityFile(string path, ImmutableSortedDictionary<string
         }
     }
 
-    private static List<SqlPiece> PiecesOf(string line)
+    private void CheckParent(LocalityLine line)
     {
-        var pieces = new List<SqlPiece>();
-        for (var piece = SqlPiece.Read(line, 0); piece.Kind != SqlPieceKind.End; piece = SqlPiece.Read(line, piece.End))
+        if (line.Parent is { } parent && localities.GetValueOrDefault(parent) is not { IsByRow: true })
         {
-            pieces.Add(piece);
+            throw LocalityLine.Mistake(
+                path, line.Number, $"{line.Table} follows {parent}, so that table needs a line with {LocalityLine.ByRow}");
         }
 
-        return pieces;
+        if (AncestorsOf(line).Contains(line))
+        {
+            var cycle = AncestorsOf(line).TakeWhile(other => other != line).Prepend(line).Append(line).Select(static one => one.Table);
+            throw LocalityLine.Mistake(
+                path, line.Number, $"a table cannot follow itself: {string.Join(" follows ", cycle)}. Remove one FOLLOWS");
+        }
     }
 }

@@ -6,6 +6,7 @@ namespace OrleansGeo.Cli.Moving;
 /// <summary>The end of a move whose target is complete. The application can start as early as possible, and the rest follows.</summary>
 internal sealed class MoveSwitch(TextWriter output)
 {
+    private bool _areRowsGathered;
     private bool _areKeysValid;
     private ImmutableArray<string> _report;
 
@@ -23,7 +24,7 @@ internal sealed class MoveSwitch(TextWriter output)
             : "The target has all tables and their rows.")
         + " Start the application with one of these, and an API key as its password.");
 
-    /// <summary>Removes the traces of an announced move, and validates its foreign keys.</summary>
+    /// <summary>Removes the traces of an announced move, moves rows to their parents, and validates its foreign keys.</summary>
     public async Task CompleteAsync(Move move, MoveState state, DatabaseConnection target)
     {
         if (!HasPrinted)
@@ -32,8 +33,15 @@ internal sealed class MoveSwitch(TextWriter output)
         }
 
         await state.RecordAsync(target, state.SetAnnounced());
+        if (_report.IsDefault && state.Plan.Steps.Any(static step => step.Stage == SchemaStage.Gathering))
+        {
+            move.Progress.Say("Moving the remaining rows to the regions of their parents. The application can run meanwhile.");
+        }
+
         _report = [$"The move is finished. {await DropSlotAsync(move, target.Cancellation)}", "", .. MoveReport.Make(state)];
-        _areKeysValid = await new SchemaBuilder(move.Progress, target, state).ValidateAsync();
+        var builder = new SchemaBuilder(move.Progress, target, state);
+        _areRowsGathered = await builder.GatherAsync();
+        _areKeysValid = await builder.ValidateAsync();
         IsComplete = true;
         await MoveState.DropAsync(target);
         Conclude(move);
@@ -43,6 +51,13 @@ internal sealed class MoveSwitch(TextWriter output)
     public void Conclude(Move move)
     {
         move.Progress.Say(_report);
+        if (!_areRowsGathered)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Warning, "some tables do not follow their parents",
+                "remove the causes above, and run ALTER TABLE … SET LOCALITY with the lines of these tables");
+        }
+
         if (!_areKeysValid)
         {
             throw new CommandFailedException(

@@ -76,6 +76,7 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
         await trial.BeginAsync();
         var rows = await UnusualRows.TryAsync(move, trial.Tables, source, target);
         await trial.CreateAsync(SchemaStage.Switch);
+        await trial.TryFollowersAsync();
         await trial.TryCodeAsync(settings.SearchPath);
         await new ObstacleSearch(target, causes).RunAsync(objects, trial.Missing);
         await target.ExecuteAsync("ROLLBACK");

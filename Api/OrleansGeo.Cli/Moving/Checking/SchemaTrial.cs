@@ -12,10 +12,12 @@ internal sealed class SchemaTrial(
     Move move, DatabaseConnection target, ImmutableArray<DumpedObject> objects, ImmutableArray<SourceTable> tables)
 {
     private const string Creation = "CREATE ";
+    private const string LocalityFix = "change its line in the file of localities";
     private const string CodeFix = "change the code (docs/compatibility.md lists the alternatives), or test it in a rehearsal";
 
     private readonly List<Finding> _findings = [];
     private readonly List<(DumpedObject Object, ImmutableArray<SchemaStep> Steps)> _accepted = [];
+    private readonly List<SchemaStep> _followers = [];
     private readonly Dictionary<DumpedObject, PostgresException?> _missing = [];
 
     /// <summary>The localities that are refused, and the code that can fail.</summary>
@@ -25,7 +27,8 @@ internal sealed class SchemaTrial(
     public IReadOnlyDictionary<DumpedObject, PostgresException?> Missing => _missing;
 
     /// <summary>The steps of the objects that would arrive, in the order of their stages.</summary>
-    public ImmutableArray<SchemaStep> Steps => [.. _accepted.SelectMany(static one => one.Steps).OrderBy(static step => step.Stage)];
+    public ImmutableArray<SchemaStep> Steps =>
+        [.. _accepted.SelectMany(static one => one.Steps).Concat(_followers).OrderBy(static step => step.Stage)];
 
     /// <summary>The tables that would arrive.</summary>
     public ImmutableArray<SourceTable> Tables => [.. Accepted(DumpedObject.Table).Select(TableOf).OfType<SourceTable>()];
@@ -72,11 +75,35 @@ internal sealed class SchemaTrial(
             }
             else if (LocalityOf(dumped) is not null && await target.TryAsync(dumped.Statements) is null)
             {
-                _findings.Add(new(FindingKind.Prevents, dumped.Title, error.MessageText, "change its line in the file of localities"));
+                _findings.Add(new(FindingKind.Prevents, dumped.Title, error.MessageText, LocalityFix));
             }
             else
             {
                 _missing[dumped] = error;
+            }
+        }
+    }
+
+    /// <summary>Tries each <c>FOLLOWS</c>. The tables are empty, so no row moves, and a transaction can contain it.</summary>
+    public async Task TryFollowersAsync()
+    {
+        var tablesByName = Tables.ToDictionary(static table => table.Name, StringComparer.Ordinal);
+        foreach (var line in (move.Localities?.ListFollowers() ?? []).Where(line => tablesByName.ContainsKey(line.Table)))
+        {
+            var step = SchemaStep.OfFollower(line);
+            move.Progress.Show($"Checking: the parent of {line.Table}");
+            if (!tablesByName.ContainsKey(line.Parent!))
+            {
+                _findings.Add(new(FindingKind.Prevents, step.Title, $"it follows {line.Parent}, which would not arrive", LocalityFix));
+            }
+            else if (await target.TryAsync(step.Statements) is { } error)
+            {
+                _findings.Add(new(FindingKind.Prevents, step.Title, error.MessageText, LocalityFix));
+            }
+            else
+            {
+                _followers.Add(step);
+                _findings.AddRange(HasForeignKey(line, tablesByName) ? [] : [OfMissingKey(step.Title)]);
             }
         }
     }
@@ -107,10 +134,28 @@ internal sealed class SchemaTrial(
         await target.ExecuteAsync("ROLLBACK TO code");
     }
 
+    private static Finding OfMissingKey(string title) => new(
+        FindingKind.Differs, title,
+        "it follows a table without a foreign key, and a write that names a missing parent still fails with 23503",
+        "if the application writes such rows, let it write null instead, or remove FOLLOWS from the file of localities");
+
+    // The statement is "ALTER TABLE ONLY schema.table ADD CONSTRAINT name FOREIGN KEY (columns) REFERENCES schema.parent…".
+    private bool HasForeignKey(LocalityLine line, Dictionary<string, SourceTable> tablesByName)
+    {
+        DumpedName[] pair = [.. new[] { line.Table, line.Parent! }.Select(name => tablesByName[name])
+            .Select(static table => new DumpedName(table.Schema, table.Table))];
+        return Accepted(DumpedObject.ForeignKey).Select(static key => key.Statements[0]).Any(statement =>
+            DumpedName.FindAll(statement).SequenceEqual(pair)
+            && NamesOf(SqlWord.Split(statement).SkipWhile(static word => word.Depth == 0).TakeWhile(static word => word.Depth > 0))
+                .SetEquals(NamesOf(SqlWord.Split(line.Columns))));
+
+        static HashSet<string> NamesOf(IEnumerable<SqlWord> words) => new(words.Select(static word => word.Name), StringComparer.Ordinal);
+    }
+
     private IEnumerable<DumpedObject> Accepted(params string[] kinds) =>
         _accepted.Select(static one => one.Object).Where(dumped => kinds.Contains(dumped.Kind, StringComparer.Ordinal));
 
     private SourceTable? TableOf(DumpedObject dumped) => dumped.Kind == DumpedObject.Table ? tables.FirstOrDefault(dumped.Defines) : null;
 
-    private string? LocalityOf(DumpedObject dumped) => TableOf(dumped) is { } table ? move.Localities?.Of(table) : null;
+    private string? LocalityOf(DumpedObject dumped) => TableOf(dumped) is { } table ? move.Localities?.Of(table)?.Locality : null;
 }

@@ -37,7 +37,7 @@ internal static class UnusualRows
         foreach (var (number, table) in tables.Index())
         {
             var moved = columns[table.Name].Where(column => table.Columns.Any(one => one.Name == column.Name)).ToList();
-            var hasRule = moved.Exists(static column => column.HasRule) || move.Localities?.HasRuleFor(table) == true;
+            var hasRule = moved.Exists(static column => column.HasRule) || move.Localities?.Of(table) is { HasRule: true };
             if ((hasRule ? "true" : ConditionOf(moved, isUnicode: move.Source.Encoding == "UTF8")) is not [_, ..] condition)
             {
                 continue;

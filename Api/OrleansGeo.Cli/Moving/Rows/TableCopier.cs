@@ -17,6 +17,7 @@ internal sealed class TableCopier(Move move, MoveState state, string begin, IRea
 {
     private const int RowsPerQuery = 100_000;
 
+    private readonly LocalityFile _localities = LocalityFile.Parse("the localities of the move", state.Plan.Localities);
     private long _bytes;
 
     /// <summary>Copies tables, the largest first. It begins no further table or query after a time, and leaves the rest.</summary>
@@ -77,21 +78,23 @@ internal sealed class TableCopier(Move move, MoveState state, string begin, IRea
     {
         await using var source = await move.Source.OpenAsync(cancellation);
         await using var target = await move.Target.OpenAsync(cancellation);
+        var columns = await CopiedColumns.ChooseAsync(table.Source, state.Plan, _localities, source, target);
         await source.ExecuteAsync(begin);
         if (range is not { } number)
         {
-            await CopyWholeAsync(table, bytes, source, target);
+            await CopyWholeAsync(table, columns, bytes, source, target);
             return;
         }
 
         do
         {
-            await CopyNextRowsAsync(table, number, source, target);
+            await CopyNextRowsAsync(table, columns, number, source, target);
         }
         while (table.Remaining.ContainsKey(number) && isInTime());
     }
 
-    private async Task CopyWholeAsync(MovedTable moved, long bytes, DatabaseConnection source, DatabaseConnection target)
+    private async Task CopyWholeAsync(
+        MovedTable moved, CopiedColumns columns, long bytes, DatabaseConnection source, DatabaseConnection target)
     {
         var table = moved.Source;
         await target.ExecuteAsync(MoveState.Begin);
@@ -103,8 +106,8 @@ internal sealed class TableCopier(Move move, MoveState state, string begin, IRea
 
         try
         {
-            var rows = await source.ReadRowsAsync($"SELECT {SqlText.Names(table.Stored)} FROM ONLY {table.Sql}");
-            await target.WriteRowsAsync(table.CopyTarget, rows, Count);
+            var rows = await source.ReadRowsAsync($"SELECT {columns.Selected} FROM ONLY {table.Sql}");
+            await target.WriteRowsAsync(columns.Target, rows, Count);
             await state.CommitAsync(target, MarkCopied(moved));
         }
         catch (PostgresException failed) when (MoveFailures.IsAboutRows(failed))
@@ -113,22 +116,24 @@ internal sealed class TableCopier(Move move, MoveState state, string begin, IRea
         }
     }
 
-    private async Task CopyNextRowsAsync(MovedTable moved, int number, DatabaseConnection source, DatabaseConnection target)
+    private async Task CopyNextRowsAsync(
+        MovedTable moved, CopiedColumns columns, int number, DatabaseConnection source, DatabaseConnection target)
     {
         var (table, range, rows) = (moved.Source, moved.Remaining[number], 0);
-        var query = $"SELECT {SqlText.Names(table.Stored)} FROM ONLY {table.Sql} WHERE {KeyRanges.ConditionOf(table, range)} "
+        var query = $"SELECT {columns.Selected} FROM ONLY {table.Sql} WHERE {KeyRanges.ConditionOf(table, range)} "
             + $"ORDER BY {SqlText.Names(table.Naming)} LIMIT {RowsPerQuery}";
         await foreach (var lines in RowChunks.Of(source.ReadLinesAsync(query)))
         {
             try
             {
                 await target.ExecuteAsync(MoveState.Begin);
-                await target.WriteRowsAsync(table.CopyTarget, CopyLine.DataOf(lines), Count);
+                await target.WriteRowsAsync(columns.Target, CopyLine.DataOf(lines), Count);
                 await state.CommitAsync(target, moved.SetRange(number, range with { After = table.KeyOf(CopyLine.Split(lines[^1])) }));
             }
             catch (PostgresException failed) when (MoveFailures.IsAboutRows(failed))
             {
-                throw new RowsRefusedException(table, lines, failed);
+                var stored = lines.ConvertAll(line => CopyLine.First(line, table.Stored.Length).ToArray());
+                throw new RowsRefusedException(table, stored, failed);
             }
 
             rows += lines.Count;

@@ -31,25 +31,34 @@ internal sealed class SchemaBuilder(MoveProgress progress, DatabaseConnection ta
         }
     }
 
+    /// <summary>Moves rows to the regions of their parents, while their tables stay in use. Returns false if a table is refused.</summary>
+    public Task<bool> GatherAsync() =>
+        ExecuteAloneAsync(SchemaStage.Gathering, "Moving rows to their parents", "tables", "does not follow its parent");
+
     /// <summary>Validates the foreign keys, while their tables stay in use. Returns false if rows of the source violate some.</summary>
-    public async Task<bool> ValidateAsync()
+    public Task<bool> ValidateAsync() =>
+        ExecuteAloneAsync(SchemaStage.Validation, "Validating", "foreign keys", "holds for new writes, but is not valid");
+
+    // Each step is an operation of the target, which no transaction can contain. Returns false if one is refused.
+    private async Task<bool> ExecuteAloneAsync(SchemaStage stage, string activity, string objects, string failure)
     {
-        var (steps, areValid) = (state.Plan.Steps.RemoveAll(static step => step.Stage != SchemaStage.Validation), true);
+        var (steps, areDone) = (state.Plan.Steps.RemoveAll(step => step.Stage != stage), true);
         foreach (var (number, step) in steps.Index())
         {
-            progress.Show($"Validating: {number} of {steps.Length} foreign keys");
+            progress.Activity = () => $"{activity}: {number} of {steps.Length} {objects}";
+            progress.Show(progress.Activity());
             try
             {
                 await target.ExecuteAsync(step.Statements);
             }
             catch (PostgresException failed) when (!MoveFailures.IsTemporary(failed))
             {
-                progress.Say($"The {step.Title} holds for new writes, but is not valid: {MoveFailures.Describe(failed)}");
-                areValid = false;
+                progress.Say($"The {step.Title} {failure}: {MoveFailures.Describe(failed)}");
+                areDone = false;
             }
         }
 
-        return areValid;
+        return areDone;
     }
 
     private async Task ExecuteAsync(int from, int to)

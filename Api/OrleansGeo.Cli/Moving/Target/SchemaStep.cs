@@ -11,6 +11,12 @@ internal enum SchemaStage
     /// <summary>After the last change. So no trigger or foreign key acts on what the source has done already.</summary>
     Switch,
 
+    /// <summary>
+    /// While the application uses the target: the rows move to the regions of their parents. An earlier <c>FOLLOWS</c> would refuse rows
+    /// that arrive before their parent, and those whose parent the source has deleted.
+    /// </summary>
+    Gathering,
+
     /// <summary>While the application uses the target: the rows are tested for their foreign keys.</summary>
     Validation,
 }
@@ -47,6 +53,10 @@ internal sealed record SchemaStep(SchemaStage Stage, string Title, ImmutableArra
             });
         }
     }
+
+    /// <summary>Returns the step that lets a table follow its parent. The target accepts it again after an interruption.</summary>
+    public static SchemaStep OfFollower(LocalityLine line) =>
+        new(SchemaStage.Gathering, $"table {line.Table}", [$"ALTER TABLE {line.Table} SET LOCALITY {line.Text}"]);
 
     private static ImmutableArray<SchemaStep> OfForeignKey(SchemaStep step) => step.Statements[0] is var first
         && first.EndsWith(NotValid, StringComparison.Ordinal)

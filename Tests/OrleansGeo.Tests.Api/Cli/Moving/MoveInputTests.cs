@@ -96,7 +96,19 @@ public sealed class MoveInputTests : IDisposable
     [InlineData("-- none\npublic.prices", "line 2: write SCHEMA.TABLE")]
     [InlineData("public.prices GLOBAL; DROP TABLE t", "without a semicolon")]
     [InlineData("public.prices REGIONAL IN \"us", "line 1")]
-    [InlineData("public.lines REGIONAL BY ROW FOLLOWS orders (order_id)", "after the move has finished")]
+    [InlineData("public.lines REGIONAL BY ROW FOLLOWS orders (o)", "line 1: public.lines follows public.orders, so that table needs")]
+    [InlineData("a.t GLOBAL\nb.u REGIONAL BY ROW FOLLOWS a.t (o)", "line 2: b.u follows a.t, so that table needs a line with REGIONAL BY")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS t (o)", "cannot follow itself: a.t follows a.t.")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS u (o)\na.u REGIONAL BY ROW FOLLOWS t (o)", "a.t follows a.u follows a.t.")]
+    [InlineData("a.t GLOBAL FOLLOWS u (o)", "write REGIONAL BY ROW before FOLLOWS")]
+    [InlineData("a.t REGIONAL IN \"us\" FOLLOWS u (o)", "write REGIONAL BY ROW before FOLLOWS")]
+    [InlineData("a.t REGIONAL BY ROW AS CASE WHEN c = 1 THEN 'a' ELSE 'b' END FOLLOWS u (o)", "without a region or CASE")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS", "after FOLLOWS, write")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS u", "after FOLLOWS, write")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS u ()", "after FOLLOWS, write")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS u (o p)", "after FOLLOWS, write")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS u (o, 1)", "after FOLLOWS, write")]
+    [InlineData("a.t REGIONAL BY ROW FOLLOWS u (o) SURVIVE ZONE FAILURE", "after FOLLOWS, write")]
     [InlineData("public.prices GLOBAL\npublic.prices REGIONAL", "line 2: an earlier line")]
     public async Task Wrong_line_of_localities_is_named(string text, string expected) => Assert.Contains(
         expected,
@@ -108,6 +120,19 @@ public sealed class MoveInputTests : IDisposable
         ["public.\"My.Prices\" global", "public.users REGIONAL BY ROW AS home"],
         LocalityFile.Read(
             _geo.File("l", "\uFEFFpublic.users\tregional  by row as home -- it's\r\n\r\n public.\"My.Prices\" global")).Lines);
+
+    [Fact]
+    public void Followers_come_after_their_parents_and_name_their_schemas() => Assert.Equal(
+        [
+            "ALTER TABLE a.z SET LOCALITY REGIONAL BY ROW AS follows FOLLOWS b.\"T\" (t)",
+            "ALTER TABLE a.lines SET LOCALITY REGIONAL BY ROW FOLLOWS a.z (t, \"No\")",
+        ],
+        LocalityFile.Parse(
+            "l",
+            [
+                "a.lines regional by row follows z(t,\"No\") -- by its key", "a.z REGIONAL BY ROW AS follows FOLLOWS b.\"T\" (t)",
+                "b.\"T\" REGIONAL BY ROW AS CASE WHEN follows IN (1) THEN 'a' ELSE 'b' END",
+            ]).ListFollowers().Select(static line => SchemaStep.OfFollower(line).Statements[0]));
 
     [Fact]
     public void Localities_in_another_encoding_are_refused()
