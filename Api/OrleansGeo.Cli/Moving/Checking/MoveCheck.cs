@@ -72,6 +72,8 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
         var settingNames = SourceSettings.FindNames(objects);
         var settings = await SettingTrial.RunAsync(move, database, settingNames, source.Cancellation);
 
+        var counters = new RegionalCounters(move.Localities, move.LeftOut);
+        objects = counters.ApplyTo(objects, tables);
         var trial = new SchemaTrial(move, target, objects, tables);
         await trial.BeginAsync();
         var rows = await UnusualRows.TryAsync(move, trial.Tables, source, target);
@@ -87,6 +89,7 @@ internal sealed record MoveCheck(MovePlan? Plan, ImmutableArray<Finding> Finding
                 .. known, .. await SourceFindings.ReadForeignAsync(source, trial.Tables, trial.Sequences), .. rows, .. causes.Findings,
                 .. tables.Where(table => !objects.Any(dumped => dumped.Defines(table))).Select(OfUndumped), .. trial.Findings,
                 .. await SourceFindings.ReadUnfollowedAsync(source, trial.Tables), .. settings.Findings,
+                .. counters.FindingsOf(trial.Tables),
             ]);
         var kept = findings.RemoveAll(static one => !one.StaysBehind && one.Kind != FindingKind.CanFail);
         var plan = new MovePlan(schema, trial.Steps, trial.Tables, trial.Sequences, move.Localities?.Lines ?? [], settingNames, kept);
