@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Npgsql;
 using OrleansGeo.Cli.Moving;
 using OrleansGeo.Cli.Moving.Checking;
+using OrleansGeo.Cli.Moving.Proposing;
 using OrleansGeo.Cli.Moving.Source;
 using OrleansGeo.Cli.Moving.Target;
 using OrleansGeo.Cli.Printing;
@@ -86,8 +87,10 @@ internal sealed class MoveCommand(CommandFactory cli)
         if (move.Localities is null && check.Plan is { Tables.IsEmpty: false })
         {
             await using var source = await move.Source.OpenAsync(session.Cancellation);
-            await File.WriteAllLinesAsync(file, await LocalityProposal.MakeAsync(source, check), session.Cancellation);
+            var proposal = new LocalityProposal(await TableShapes.ReadAsync(source, check.Plan, check.Regions), check.Regions);
+            await File.WriteAllLinesAsync(file, proposal.ToLines(), session.Cancellation);
             move.Progress.Say($"Wrote a locality for each table to {file}. Edit it, and check again.");
+            move.Progress.Say(proposal.Summarize());
         }
 
         if (check.RefusalOf(move) is { } refusal)
