@@ -37,7 +37,8 @@ public sealed class NewKeyCostTests
             var given = $"INSERT INTO users SELECT md5(e)::uuid, md5(e)::uuid, e FROM (VALUES ('{n}@1'), ('{n}@2')) v (e)";
             Assert.Equal((level, "1 0 0"), (level, TripsOf(_story.Begin(Europe, level), given, $"{Returning} id, token", "COMMIT")));
             Assert.Equal((level, "0 0"), (level, TripsOf(_story.Begin(Europe, level), $"{Returning} *", "COMMIT")));
-            Assert.Equal((level, "1 0"), (level, TripsOf(_story.Begin(Europe, level), $"INSERT INTO users (email) VALUES ({n})", "COMMIT")));
+            var first = $"INSERT INTO users (email) VALUES ({n})";
+            Assert.Equal((level, "1 0"), (level, TripsOf(_story.Begin(Europe, level), first, "COMMIT")));
         }
 
         Assert.Equal("1 0", TripsOf(_story.Connect(Europe), $"{Login} 'nobody'", $"{Login} '1@1'"));
