@@ -92,9 +92,15 @@ public sealed class EmbeddedNetworkTests
         var (old, young) = (new Sink(), new Sink());
         var sender = network.Connect(new(1), new Sink(), new SerialTaskScheduler(Fail));
         network.Connect(new(2), old, old.Scheduler);
+
+        // The thread of the timers waits, so the first message is in flight however slow this test is.
+        using var isRestarted = new ManualResetEventSlim();
+        var cancellation = Cancellation;
+        timers.At(timers.NowMicros, _ => isRestarted.Wait(s_timeout, cancellation), null);
         sender.Send(Request(1, 2, 1));
         network.Disconnect(new(2));
         network.Connect(new(2), young, young.Scheduler);
+        isRestarted.Set();
         sender.Send(Request(1, 2, 2));
         Assert.Equal(2, (await young.NextAsync()).Id);
         Assert.Empty(old.All);
