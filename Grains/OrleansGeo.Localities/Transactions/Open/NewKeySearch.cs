@@ -65,7 +65,7 @@ internal sealed class NewKeySearch(GatewayServices core, OpenReads reads, Reques
             return await reads.ReadAsync(scope, transaction, _toRead);
         }
 
-        Key[] claimed = MayClaim(_elsewhere.Keys) ? [.. _elsewhere.Keys.Order()] : [];
+        var claimed = ChooseClaims([.. _elsewhere.Keys]);
         var holder = _uuids is null ? null : transaction.Locks?.Holder ?? WriteTurn.HolderOf(core, scope);
         RequestState[] parts = [scope.Fork(), scope.Fork(), scope.Fork()];
         var claiming = claimed.Length == 0 ? null
@@ -87,8 +87,8 @@ internal sealed class NewKeySearch(GatewayServices core, OpenReads reads, Reques
     }
 
     // A claim saves a round trip only if it travels beside another call.
-    private bool MayClaim(IReadOnlyCollection<Key> keys) => WantsClaims && keys.Count <= KeyClaims.KeysMax
-        && (Reserves || _uuids is not null || keys.Any(key => !transaction.Reads.Rows.ContainsKey(key)));
+    private Key[] ChooseClaims(Key[] keys) => WantsClaims && keys.Length <= KeyClaims.KeysMax
+        && (Reserves || _uuids is not null || !Array.TrueForAll(keys, transaction.Reads.Rows.ContainsKey)) ? [.. keys.Order()] : [];
 
     private async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReserveAndReadAsync(RequestState part)
     {
