@@ -88,7 +88,8 @@ internal sealed class MovingTenants : SwarmFeature
     private string[] RuleQueries() =>
     [
         Missed("notes", AnyTenant()), Missed(Pick(["issues", "log"]), AnyTenant()),
-        "SELECT 'a comment has lost its issue', issue FROM comments WHERE issue::text NOT IN (SELECT id::text FROM issues)",
+        "SELECT 'a comment has lost its issue', issue FROM comments "
+        + "WHERE issue IS NOT NULL AND issue::text NOT IN (SELECT id::text FROM issues)",
         "SELECT 'a place exists twice for the issue', min(issue) FROM comments GROUP BY issue::text, place + 0 HAVING count(*) > 1",
         "SELECT 'a comment exists twice', min(issue) FROM comments GROUP BY id::text HAVING count(*) > 1",
         Apart("issues", "tenant", "tenants"), Apart("labels", "issue", "issues"), Apart("log", "tenant", "tenants"),
