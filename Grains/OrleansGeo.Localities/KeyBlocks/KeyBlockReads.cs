@@ -101,9 +101,7 @@ internal sealed class KeyBlockReads(GatewayServices core, OpenReads reads, Reque
         && (version == row.Table.SchemaVersion || PlantedBug.Is(BugIgnoresVersion));
 
     // The transaction itself may have the key in another region.
-    private bool IsNewHere(StepWrite write) =>
-        write is { Write.Kind: WriteKind.Insert, Row.HasSeveralPlaces: true } && write.Regional!.Home?.Region == Near
-        && !write.Row.Places.Any(transaction.Writes.ContainsKey);
+    private bool IsNewHere(StepWrite write) => write.InsertsUnwrittenKey(transaction.Writes) && write.Regional!.Home?.Region == Near;
 
     private ValueTask<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadAsync(
         IEnumerable<(Key Place, TableDescriptor Table, ImmutableArray<Datum> Row)> keys) => reads.ReadAsync(

@@ -7,17 +7,17 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal static class LocalChildren
 {
-    private const int ValueId = 1;
-
     // The keys of counters begin with the positive id of a column, and those of key blocks with -1 or -2.
     private static readonly Datum s_records = Datum.FromInt64(-3);
 
     /// <summary>The value of the record while the job reads the children. Writes delete it as they delete a grant.</summary>
-    public static byte[] Request { get; } = Encode(-1);
+    public static byte[] Request { get; } = KeyBlock.Encode(-1);
 
     /// <summary>True if writes look for references of a key between regions.</summary>
-    public static bool AreWatched(ForeignKey key) => RowLayout.Of(key.Parent.Table).References.Following is not null
-        && RowLayout.Of(key.Child).References.OtherKeys.Any(other => other.Name == key.Spec.Name);
+    public static bool AreWatched(ForeignKey key) => RowLayout.Of(key.Parent.Table).References.Following is not null && NeedGrant(key);
+
+    /// <summary>True if the table of a key follows, but the FOLLOWS clause does not place these children.</summary>
+    public static bool NeedGrant(ForeignKey key) => RowLayout.Of(key.Child).References.OtherKeys.Any(one => one.Name == key.Spec.Name);
 
     /// <summary>True if grants are given and used. While a FOLLOWS is not valid, it may be withdrawn without a fence.</summary>
     public static bool MayHaveGrants(ForeignKey key) => key.Spec.Valid && key.Child.Partitions.Length > 1 && AreWatched(key)
@@ -41,9 +41,7 @@ internal static class LocalChildren
         .Where(other => other.Link!.Parent == key.Parent.Table.Id && other.Link.ColumnIds.SequenceEqual(key.Spec.Link!.ColumnIds))
         .Max(static other => other.WatchedSince);
 
-    public static byte[] GrantOf(ForeignKey key) => Encode(WatchedSince(key));
+    public static byte[] GrantOf(ForeignKey key) => KeyBlock.Encode(WatchedSince(key));
 
     public static bool IsGrant(ForeignKey key, byte[]? record) => record.AsSpan().SequenceEqual(GrantOf(key));
-
-    private static byte[] Encode(long value) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromInt64(value))]);
 }

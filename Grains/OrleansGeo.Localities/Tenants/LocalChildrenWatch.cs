@@ -3,7 +3,7 @@ namespace OrleansGeo.Localities;
 /// <summary>
 /// Lets a transaction delete the records of <see cref="LocalChildren"/> that its writes contradict. A child and its parent get into
 /// different regions only if one of them is written. So it looks at the parent of each child that is new or has moved, and for children
-/// that a parent has left behind. As for FOLLOWS, the commit checks both, and so the later of two such transactions sees the other.
+/// that a parent has left behind. The commit checks both reads, so it fails if a concurrent transaction has changed them.
 /// </summary>
 internal sealed class LocalChildrenWatch(GatewayServices core, KeySteps steps, RequestState scope, TransactionState transaction)
 {

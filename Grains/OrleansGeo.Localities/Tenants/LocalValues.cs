@@ -23,8 +23,7 @@ internal sealed class LocalValues(GatewayServices core, OpenReads reads, Request
         var (areLocal, error) = await AreLocalAsync(key, region, parents);
         return (areLocal ? Array.ConvertAll(writes, write => write with { Row = write.Row.OnlyIn(region) }) : writes, error);
 
-        bool IsNewThere(StepWrite write) => write is { Write.Kind: WriteKind.Insert, Row.HasSeveralPlaces: true }
-            && write.Regional!.Home?.Region == region && !write.Row.Places.Any(transaction.Writes.ContainsKey);
+        bool IsNewThere(StepWrite write) => write.InsertsUnwrittenKey(transaction.Writes) && write.Regional!.Home?.Region == region;
     }
 
     /// <summary>Tells a planner which of its new unique values cannot be taken in other regions. Returns null, or the error.</summary>

@@ -57,7 +57,7 @@ internal sealed class TenantReads(GatewayServices core, OpenReads reads, Transac
         RequestState scope, ForeignKey key, LostParent[] parents)
     {
         if (RowLayout.Of(key.Child).References.Following is not { Valid: true } || !key.Spec.Valid
-            || (NeedsGrant(key) && !LocalChildren.MayHaveGrants(key))
+            || (LocalChildren.NeedGrant(key) && !LocalChildren.MayHaveGrants(key))
             || await core.RunAsync(parents.Length > KeySteps.RowsOnThreadMax, FindOnlyRegion) is not { } region)
         {
             return (null, null);
@@ -83,8 +83,6 @@ internal sealed class TenantReads(GatewayServices core, OpenReads reads, Transac
         return await HasGrantAsync(scope, key, region, isForWrite);
     }
 
-    private static bool NeedsGrant(ForeignKey key) => RowLayout.Of(key.Child).References.OtherKeys.Any(one => one.Name == key.Spec.Name);
-
     private static Key? FindStored(WantedParent parent, Dictionary<Key, FoundValue> found) =>
         parent.Places.Select(found.GetValueOrDefault).FirstOrDefault(static row => row?.Value is not null)?.Key;
 
@@ -95,7 +93,7 @@ internal sealed class TenantReads(GatewayServices core, OpenReads reads, Transac
         && (!(transaction.ReadAt < HlcTimestamp.Later(record.Version, key.Parent.Table.FilledAt)) || PlantedBug.Is(BugReliesOnPast));
 
     private Task<(bool Holds, GeoError? Error)> HasGrantAsync(RequestState scope, ForeignKey key, string region, bool isForWrite) =>
-        NeedsGrant(key) && !PlantedBug.Is(BugNeedsNoGrant)
+        LocalChildren.NeedGrant(key) && !PlantedBug.Is(BugNeedsNoGrant)
             ? new LocalChildrenReads(reads, scope, transaction).HasGrantAsync(key, region, isForWrite)
             : Task.FromResult((true, default(GeoError)));
 

@@ -8,7 +8,8 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 internal static class TableGoals
 {
-    private const int RegionsForRegionGoal = 3;
+    /// <summary>The number of regions that the region goal needs without a witness.</summary>
+    public const int RegionsForRegionGoal = 3;
 
     /// <summary>Returns the goal of a table. A global one keeps the region goal while its database has enough regions.</summary>
     public static SurvivalGoal Of(DatabaseSpec database, TableDescriptor table) => table.Spec.Survive

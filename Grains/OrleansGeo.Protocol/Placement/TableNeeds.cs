@@ -30,7 +30,6 @@ internal static class TableNeeds
     // A partition that its table has left still has old versions of rows. It follows the table only within its super region.
     private static RangeNeeds? OfOldVersions(DatabaseSpec database, TableDescriptor table, long partition)
     {
-        const int RegionsForRegionGoal = 3;
         if (table.FormerHomeOf(partition) is not { } former
             || database.SuperRegions.FirstOrDefault(group => group.Regions.Contains(former)) is not { } group
             || (table.Spec.Locality is not TableLocality.Global && group.Regions.Contains(table.HomeRegion)))
@@ -38,7 +37,7 @@ internal static class TableNeeds
             return null;
         }
 
-        var maySpread = group.Regions.Length >= RegionsForRegionGoal && database.Placement == PlacementPolicy.Default;
+        var maySpread = group.Regions.Length >= TableGoals.RegionsForRegionGoal && database.Placement == PlacementPolicy.Default;
         return RangeNeeds.Of(database, former, maySpread ? table.Spec.Survive ?? database.Survive : SurvivalGoal.Zone);
     }
 }

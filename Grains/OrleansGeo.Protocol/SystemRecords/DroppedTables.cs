@@ -10,7 +10,6 @@ namespace OrleansGeo.Protocol;
 internal static class DroppedTables
 {
     private const char Separator = '@';
-    private const int RegionsForRegionGoal = 3;
 
     /// <summary>True for a name that only a kept table can have.</summary>
     public static bool IsKeptName(string name) => SeparatorIn(name) >= 0;
@@ -112,9 +111,9 @@ internal static class DroppedTables
     private static int SeparatorIn(string name) => QuotedNames.IndexOf(name, Separator);
 
     private static bool CanSurviveRegion(DatabaseSpec database, TableDescriptor table) =>
-        (database.Regions.Length >= RegionsForRegionGoal || database.WitnessRegion is not null)
+        (database.Regions.Length >= TableGoals.RegionsForRegionGoal || database.WitnessRegion is not null)
         && (table.Spec.Locality is TableLocality.Global || (database.Placement == PlacementPolicy.Default && database.SuperRegions.All(
-            group => group.Regions.Length >= Math.Min(RegionsForRegionGoal, database.Regions.Length)
+            group => group.Regions.Length >= Math.Min(TableGoals.RegionsForRegionGoal, database.Regions.Length)
                 || !group.Regions.Any(region => IsHome(database, table, region)))));
 
     private static bool IsHome(DatabaseSpec database, TableDescriptor table, string region) =>

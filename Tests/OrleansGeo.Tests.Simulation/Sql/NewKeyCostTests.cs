@@ -83,7 +83,7 @@ public sealed class NewKeyCostTests
     [InlineData("put")]
     [InlineData("named put")]
     [Long]
-    public void A_returned_value_is_stored_once_whoever_else_writes_it(string way) => WriteReturnedValues(way);
+    public void A_returned_value_is_stored_once_for_each_kind_of_second_writer(string way) => WriteReturnedValues(way);
 
     [Fact]
     [Long]

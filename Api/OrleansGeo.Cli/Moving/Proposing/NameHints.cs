@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace OrleansGeo.Cli.Moving.Proposing;
 
-/// <summary>What the English names of tables and columns suggest. Case, quotes and plurals do not matter.</summary>
+/// <summary>Classifies tables and columns by their English names. Case, quotes and plurals do not matter.</summary>
 internal static partial class NameHints
 {
     private const string Tenants = "tenant|organi[sz]ation|org|workspace";

@@ -23,7 +23,7 @@ internal sealed record ColumnShape(string Name, string? Kind, bool IsNullable);
 /// <param name="Cascades">True if it has <c>ON DELETE CASCADE</c>.</param>
 internal sealed record ForeignKeyShape(ImmutableArray<string> Columns, string Parent, ImmutableArray<string> Referenced, bool Cascades);
 
-/// <summary>What a proposal knows about a table. All names have quotes where PostgreSQL needs them.</summary>
+/// <summary>The columns, keys and use of a table. All names have quotes where PostgreSQL needs them.</summary>
 /// <param name="Schema">Its schema.</param>
 /// <param name="Table">Its name.</param>
 /// <param name="Columns">The columns that arrive.</param>

@@ -7,7 +7,7 @@ namespace OrleansGeo.Cli.Moving.Rows;
 /// <summary>
 /// The columns of the copy of a table. For a table that will follow a parent, the source computes the region of each row's tenant too. So
 /// the copy stores the row there, and only rows that change later are left for <see cref="SchemaStage.Gathering"/>, which is far slower.
-/// That stage corrects any wrong region.
+/// If the source computes a wrong region, the gathering moves that row too.
 /// </summary>
 /// <param name="Selected">What the source selects: the stored columns, and then any region.</param>
 /// <param name="Target">The table and the same columns, as <c>COPY FROM</c> names them.</param>

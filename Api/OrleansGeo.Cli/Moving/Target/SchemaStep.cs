@@ -13,7 +13,7 @@ internal enum SchemaStage
 
     /// <summary>
     /// While the application uses the target: the rows move to the regions of their parents. An earlier <c>FOLLOWS</c> would refuse rows
-    /// that arrive before their parent, and those whose parent the source has deleted.
+    /// that arrive before their parent, and rows whose parent the source has deleted.
     /// </summary>
     Gathering,
 

@@ -188,10 +188,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
             }
         }
 
-        var sought = writes.Where(static write => !write.IsNewEverywhere).Select(write =>
-            write is { Write.Kind: WriteKind.Insert, Row.HasSeveralPlaces: true } && !write.Row.Places.Any(transaction.Writes.ContainsKey)
-                ? write.Row.OnlyIn(core.Host.Self.Region)
-                : write.Row);
+        var sought = writes.Where(static write => !write.IsNewEverywhere)
+            .Select(write => write.InsertsUnwrittenKey(transaction.Writes) ? write.Row.OnlyIn(core.Host.Self.Region) : write.Row);
         return await new TransactionRowLocator(core, reads).FindAsync(
             scope, transaction, [.. sought.Where(static row => !row.Places.IsEmpty)]);
     }

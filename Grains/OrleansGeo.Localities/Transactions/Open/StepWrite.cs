@@ -100,6 +100,10 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
         return error;
     }
 
+    /// <summary>True for an insert whose key may be in several regions, and that some earlier writes have not touched.</summary>
+    public bool InsertsUnwrittenKey(WriteBuffer earlier) =>
+        Write.Kind == WriteKind.Insert && Row.HasSeveralPlaces && !Row.Places.Any(earlier.ContainsKey);
+
     /// <summary>True if an index has one of the <see cref="RandomColumns"/>.</summary>
     public bool HasRandomValueIn(RowIndex index) =>
         !RandomColumns.IsEmpty && index.KeyPositions.Take(index.Spec.Columns.Length).Any(RandomColumns.Contains)

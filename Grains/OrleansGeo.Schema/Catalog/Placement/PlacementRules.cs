@@ -5,8 +5,6 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal static class PlacementRules
 {
-    private const int RegionsForRegionGoal = 3;
-
     /// <summary>Returns null when the super regions of a database are valid.</summary>
     public static GeoError? CheckSuperRegions(DatabaseSpec spec)
     {
@@ -121,7 +119,7 @@ internal static class PlacementRules
 
         var group = isGlobal ? null : Domicile.GroupOf(spec, home);
         var regions = group?.Regions.Length ?? spec.Regions.Length;
-        if (regions >= RegionsForRegionGoal || (regions == 2 && spec.Regions.Length == 2 && spec.WitnessRegion is not null))
+        if (regions >= TableGoals.RegionsForRegionGoal || (regions == 2 && spec.Regions.Length == 2 && spec.WitnessRegion is not null))
         {
             return null;
         }
