@@ -16,13 +16,15 @@ var (east, west, europe) = ($"127.0.0.1:{port + 1}", $"127.0.0.1:{port + 4}", $"
 static string Connection(params string[] hosts) => $"Host={string.Join(',', hosts)};Database=wallets;Username=app";
 
 await CreateSchemaAsync(Connection(east, west, europe));
-Customer[] customers =
-[
-    new("Ann", "europe-west1", new(Connection(europe, east, west))),
-    new("Bob", "us-east1", new(Connection(east, west, europe))),
-    new("Cleo", "us-west1", new(Connection(west, east, europe))),
-];
+var inEurope = new WalletService("europe-west1", Connection(europe, east, west));
+var inEast = new WalletService("us-east1", Connection(east, west, europe));
+var inWest = new WalletService("us-west1", Connection(west, east, europe));
+Customer[] customers = [new("Ann", inEurope), new("Bob", inEast), new("Cleo", inWest)];
 await Task.WhenAll(customers.Select(customer => customer.OpenWalletAsync()));
+
+Console.WriteLine("The round trips between regions of each command, for Ann at home and on a journey:");
+await customers[0].PrintRoundTripsAsync(inEurope);
+await customers[0].PrintRoundTripsAsync(inEast);
 
 Console.WriteLine("The customers pay. Press Enter to stop them and to verify their payments.");
 var enter = Task.Run(Console.ReadLine);

@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace OrleansGeo.Samples.EfCore;
 
+/// <summary>A tenant. All its payments are in its region.</summary>
 internal sealed class Wallet
 {
     public Guid Id { get; init; }
@@ -19,6 +20,8 @@ internal sealed class Wallet
     public List<Payment> Payments { get; } = [];
 }
 
+/// <summary>Its key contains the wallet, so only the region of the wallet must check that the key is new.</summary>
+[PrimaryKey(nameof(WalletId), nameof(Id))]
 internal sealed class Payment
 {
     public Guid Id { get; init; }

@@ -1,17 +1,23 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Npgsql;
 
 namespace OrleansGeo.Samples.EfCore;
 
 /// <summary>The application of one region.</summary>
-internal sealed class WalletService(string connectionString)
+internal sealed class WalletService(string region, string connectionString, params IInterceptor[] interceptors)
 {
     // Npgsql repeats a transaction after a lost connection or a conflict. It does not know 40003, which says that the outcome of a commit
     // is unknown. As after a lost connection, the transaction may have committed, so each one here first looks for its own row.
     private readonly DbContextOptions<WalletContext> _options = new DbContextOptionsBuilder<WalletContext>()
         .UseNpgsql(connectionString, npgsql => npgsql.EnableRetryOnFailure(
             maxRetryCount: 30, maxRetryDelay: TimeSpan.FromSeconds(1), errorCodesToAdd: [PostgresErrorCodes.StatementCompletionUnknown]))
-        .Options;
+        .AddInterceptors(interceptors).Options;
+
+    public string Region => region;
+
+    /// <summary>Returns the same application with a log of its round trips.</summary>
+    public WalletService With(RoundTripLog log) => new(region, connectionString, log);
 
     /// <summary>Creates a wallet, once for each id.</summary>
     public Task OpenAsync(Guid id, string owner, decimal balance) => TransactAsync(async db =>
@@ -25,9 +31,9 @@ internal sealed class WalletService(string connectionString)
     /// <summary>Takes an amount from a wallet and records the payment, once for each id of a payment.</summary>
     public Task PayAsync(Guid id, Guid walletId, decimal amount) => TransactAsync(async db =>
     {
-        var wallet = await db.Wallets.SingleAsync(wallet => wallet.Id == walletId);
-        if (!await db.Payments.AnyAsync(payment => payment.Id == id))
+        if (!await db.Payments.AnyAsync(payment => payment.WalletId == walletId && payment.Id == id))
         {
+            var wallet = await db.Wallets.SingleAsync(wallet => wallet.Id == walletId);
             wallet.Balance -= amount;
             db.Payments.Add(new() { Id = id, WalletId = walletId, Amount = amount });
         }

@@ -19,12 +19,13 @@ internal sealed class AddPayments : Migration
             },
             constraints: table =>
             {
-                table.PrimaryKey("PK_Payments", payment => payment.Id);
+                table.PrimaryKey("PK_Payments", payment => new { payment.WalletId, payment.Id });
                 table.ForeignKey(
                     "FK_Payments_Wallets_WalletId", payment => payment.WalletId, "Wallets", "Id", onDelete: ReferentialAction.Cascade);
             });
-        migrationBuilder.Sql("""ALTER TABLE "Payments" SET LOCALITY REGIONAL BY ROW""");
-        migrationBuilder.CreateIndex("IX_Payments_WalletId", "Payments", "WalletId");
+
+        // Each payment is in the region of its wallet, whichever node inserts it.
+        migrationBuilder.Sql("""ALTER TABLE "Payments" SET LOCALITY REGIONAL BY ROW FOLLOWS "Wallets" ("WalletId")""");
     }
 
     protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.DropTable("Payments");

@@ -25,11 +25,10 @@ internal sealed class WalletContextModelSnapshot : ModelSnapshot
         });
         modelBuilder.Entity(Payment, entity =>
         {
-            entity.Property<Guid>("Id").ValueGeneratedOnAdd().HasColumnType("uuid");
+            entity.Property<Guid>("Id").HasColumnType("uuid");
             entity.Property<decimal>("Amount").HasPrecision(12, 2).HasColumnType("numeric(12,2)");
             entity.Property<Guid>("WalletId").HasColumnType("uuid");
-            entity.HasKey("Id");
-            entity.HasIndex("WalletId");
+            entity.HasKey("WalletId", "Id");
             entity.ToTable("Payments");
             entity.HasOne(Wallet, null).WithMany("Payments").HasForeignKey("WalletId").OnDelete(DeleteBehavior.Cascade).IsRequired();
         });

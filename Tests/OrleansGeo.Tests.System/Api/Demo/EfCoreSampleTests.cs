@@ -13,7 +13,10 @@ public sealed class EfCoreSampleTests(DemoFixture demo)
     {
         using var sample = new Sample(demo);
         await sample.VerifyAsync();
+        Assert.Matches(@"Ann pays in europe-west1: read Payments \d+, read Wallets \d+, write .* \d+, commit [1-9]", sample.Output);
+        Assert.Matches(@"Ann lists the payments in us-east1: read Wallets and Payments [1-9]", sample.Output);
         Assert.Matches(@"Ann has \d+ payments at home in europe-west1", sample.Output);
+        Assert.DoesNotMatch(@"Ann has \d+ payments at home in us-", sample.Output);
         Assert.Matches(@"Cleo has \d+ payments at home in us-west1", sample.Output);
     }
 
@@ -35,7 +38,7 @@ public sealed class EfCoreSampleTests(DemoFixture demo)
         }
 
         Assert.Matches(@"Ann has \d+ payments at home in europe-west1", sample.Output);
-        Assert.Matches(@"Ann has \d+ payments at home in us-east1", sample.Output);
+        Assert.DoesNotMatch(@"Ann has \d+ payments at home in us-", sample.Output);
     }
 
     private sealed class Sample(DemoFixture demo) : ProductProcess("sample", Start(demo), Eventually.Limit)
