@@ -20,5 +20,9 @@ internal static class LocalityWords
         _ => $"Regional by row: each row is at home in the region that its column {RegionColumn(table)} names",
     };
 
+    /// <summary>True if its own definition lets other tables follow a table. The node checks the rest.</summary>
+    public static bool MayBeParent(TableSpec table) => table.Expiry is null
+        && table.Locality is TableLocality.RegionalByRow { Rehome: RehomePolicy.Never } byRow && !table.PrimaryKey.Contains(byRow.Column);
+
     public static string? RegionColumn(TableInfo table) => (table.Spec.Locality as TableLocality.RegionalByRow)?.Column;
 }
