@@ -157,7 +157,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
             return;
         }
 
-        foreach (var table in changes.Index().GroupBy(static change => StoreCatalog.InfoOf(change.Item.Table).Id))
+        foreach (var table in TableOrder.Of(changes))
         {
             await WriteToTableAsync(Numbered(table, first));
         }
