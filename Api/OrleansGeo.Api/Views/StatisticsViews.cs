@@ -43,15 +43,24 @@ internal sealed record StatementResetView(ImmutableArray<MissingNodeView> Missin
 
 /// <summary>
 /// A change that would have made the recent work cheaper, and the statement of SQL that makes it. <c>kind</c> is <c>global-table</c>,
-/// <c>home-region</c> or <c>foreign-key-index</c>. <c>savedRoundTrips</c> is what remains after those that the change would have added.
+/// <c>home-region</c>, <c>follows</c>, <c>tenant-region</c> or <c>foreign-key-index</c>. <c>savedRoundTrips</c> is what remains after those
+/// that the change would have added. For <c>follows</c>, it is an upper bound.
 /// </summary>
 internal sealed record AdviceItemView(
     string Kind, ImmutableArray<string> Tables, string Reason, string Statement, long SavedRoundTrips, long SavedRowsRead)
 {
     /// <summary>Creates the view.</summary>
-    public static AdviceItemView Of(TableAdvice advice) => new(
-        advice.Kind switch { AdviceKind.GlobalTable => "global-table", AdviceKind.HomeRegion => "home-region", _ => "foreign-key-index" },
-        advice.Tables, advice.Reason, advice.Statement, advice.SavedRoundTrips, advice.SavedRowsRead);
+    public static AdviceItemView Of(TableAdvice advice) =>
+        new(WordOf(advice.Kind), advice.Tables, advice.Reason, advice.Statement, advice.SavedRoundTrips, advice.SavedRowsRead);
+
+    private static string WordOf(AdviceKind kind) => kind switch
+    {
+        AdviceKind.GlobalTable => "global-table",
+        AdviceKind.HomeRegion => "home-region",
+        AdviceKind.Follows => "follows",
+        AdviceKind.TenantRegion => "tenant-region",
+        _ => "foreign-key-index",
+    };
 }
 
 /// <summary>

@@ -87,7 +87,7 @@ internal static class StatisticsCommands
                 ? $"{advice.Text("savedRoundTrips")} round trips between regions"
                 : $"{advice.Text("savedRowsRead")} reads of rows";
             output.WriteLine($"-- {advice.Text("reason")}");
-            output.WriteLine($"-- This would have saved about {saving}:");
+            output.WriteLine($"-- This would have saved {(advice.Text("kind") == "follows" ? "up to" : "about")} {saving}:");
 
             // SQL has no escapes in a quoted name, so its line breaks must stay.
             output.WriteLine($"{string.Join('\n', advice.Name("statement").Split('\n').Select(static line => PrintableText.Of(line)))};");

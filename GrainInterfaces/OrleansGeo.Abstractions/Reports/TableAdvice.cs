@@ -33,18 +33,55 @@ internal enum TableCallKind : byte
 [Encoded]
 internal sealed record ChildSearches(long Table, string Key, long Searches, long RowsRead, long Children);
 
+/// <summary>The statements from one region that would find their rows of a table in one region if it followed a foreign key.</summary>
+/// <param name="Table">The id of the table.</param>
+/// <param name="Key">The name of the foreign key.</param>
+/// <param name="Region">The region of the called node.</param>
+/// <param name="Calls">Their number.</param>
+/// <param name="RoundTrips">Those of their round trips that FOLLOWS could save.</param>
+[Encoded]
+internal sealed record CallsByParent(long Table, string Key, string Region, long Calls, long RoundTrips);
+
+/// <summary>The statements and requests from one region that have named one tenant.</summary>
+/// <param name="Region">The region of the called node.</param>
+/// <param name="Calls">Their number.</param>
+/// <param name="FarCalls">Those that have cost more round trips than their commit needs.</param>
+[Encoded]
+internal sealed record TenantCalls(string Region, long Calls, long FarCalls);
+
+/// <summary>The calls of a tenant. Its key is personal data, which no node may store or log.</summary>
+/// <param name="Table">The id of the table of the tenants.</param>
+/// <param name="Key">The values of its primary key.</param>
+/// <param name="Regions">The calls from each region.</param>
+[Encoded]
+internal sealed record TenantUse(long Table, ImmutableArray<Datum> Key, ImmutableArray<TenantCalls> Regions);
+
 /// <summary>The use of the tables of a database that one node has seen in the last period.</summary>
 [Encoded]
-internal sealed record NodeTableUse(TimeSpan Period, ImmutableArray<TableCalls> Calls, ImmutableArray<ChildSearches> Searches);
+internal sealed record NodeTableUse(TimeSpan Period, ImmutableArray<TableCalls> Calls, ImmutableArray<ChildSearches> Searches)
+{
+    [Since(4)]
+    public ImmutableArray<CallsByParent> ByParent { get; init; } = [];
+
+    /// <summary>The tenants with the most calls. A tenant may occur twice.</summary>
+    [Since(4)]
+    public ImmutableArray<TenantUse> Tenants { get; init; } = [];
+
+    /// <summary>The most calls of any one tenant that are missing in <see cref="Tenants"/>.</summary>
+    [Since(4)]
+    public long ForgottenCallsMax { get; init; }
+}
 
 internal enum AdviceKind : byte
 {
     HomeRegion = 1,
     GlobalTable = 2,
     ForeignKeyIndex = 3,
+    Follows = 4,
+    TenantRegion = 5,
 }
 
-/// <summary>A change of the schema that would have made the recent work cheaper.</summary>
+/// <summary>A change of the schema, or a move of a tenant, that would have made the recent work cheaper.</summary>
 /// <param name="Kind">The kind of the change.</param>
 /// <param name="Tables">The stored names of the tables that it changes.</param>
 /// <param name="Reason">The evidence, in sentences.</param>

@@ -10,6 +10,7 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     private ReplicaAnswers _answers;
     private RequestStatistics _statistics;
     private RequestNames _names;
+    private NamedTenant _tenant;
     private (HlcTimestamp Seen, string Text) _token;
 
     // It has no timer and no wait handle, so it needs no disposal.
@@ -31,6 +32,9 @@ internal sealed class WholeRequest(IGatewayHost host, RequestOptions options, Hl
     public ref RequestStatistics Statistics => ref _statistics;
 
     public ref RequestNames Names => ref _names;
+
+    /// <summary>The tenant of the running statement, with its functions and triggers.</summary>
+    public ref NamedTenant Tenant => ref _tenant;
 
     /// <inheritdoc cref="RequestState.Span"/>
     public Activity? Span { get; set; }

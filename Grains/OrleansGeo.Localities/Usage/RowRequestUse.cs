@@ -13,7 +13,7 @@ internal sealed class RowRequestUse(GatewayServices core)
         switch (request)
         {
             case Requests.ReadRow { Bound: ReadBound.StrongRead } read:
-                AddRead(read.Table, roundTrips);
+                AddTenant(AddRead(read.Table, roundTrips), read.Key, write: null, roundTrips);
                 break;
             case ReadRows { Bound: ReadBound.StrongRead } read:
                 AddRead(read.Table, roundTrips);
@@ -25,7 +25,7 @@ internal sealed class RowRequestUse(GatewayServices core)
                 AddRead(count.Table, roundTrips);
                 break;
             case WriteRow write:
-                AddWrites(write.Table, [write.Write], roundTrips);
+                AddTenant(AddWrites(write.Table, [write.Write], roundTrips), write.Write.Key, write.Write, roundTrips);
                 break;
             case WriteRows write:
                 AddWrites(write.Table, write.Writes.AsSpan(), roundTrips);
@@ -93,31 +93,62 @@ internal sealed class RowRequestUse(GatewayServices core)
     }
 
     // The hot path of reads by key: it allocates nothing.
-    private void AddRead(TableRef name, int roundTrips)
+    private TableDescriptor? AddRead(TableRef name, int roundTrips)
     {
-        if (core.View.FindTable(name)?.Info is { } table)
+        var table = core.View.FindTable(name)?.Info;
+        if (table is not null)
         {
             core.TableUsage.AddCall(table.Database, Region, [table.Id], [], roundTrips);
         }
+
+        return table;
     }
 
     // The hot path of writes by key: it allocates nothing unless the table has a part in a foreign key.
-    private void AddWrites(TableRef name, ReadOnlySpan<RowWrite> writes, int roundTrips)
+    private TableDescriptor? AddWrites(TableRef name, ReadOnlySpan<RowWrite> writes, int roundTrips)
     {
         if (core.View.FindTable(name)?.Info is not { } table)
         {
-            return;
+            return null;
         }
 
         if (!HasForeignKeys(table))
         {
             core.TableUsage.AddCall(table.Database, Region, [], [table.Id], roundTrips);
-            return;
+            return table;
         }
 
         var used = new UsedTablesBuilder(core.View);
         AddWrites(used, table, writes.ToArray());
         used.Build().AddTo(core.TableUsage, table.Database, Region, roundTrips);
+        return table;
+    }
+
+    // Counts a request for one row whose key or values name its tenant.
+    private void AddTenant(TableDescriptor? table, ImmutableArray<Datum> key, RowWrite? write, int roundTrips)
+    {
+        if (table is null || table.Spec.ForeignKeys.IsEmpty || NamedTenant.TableFollowedBy(core.View, table) is not { } tenants)
+        {
+            return;
+        }
+
+        var layout = RowLayout.Of(table);
+        var positions = RowReferences.PositionsOf(table, layout.References.Following!.Link!.ColumnIds);
+        var tenant = new Datum[positions.Length];
+        for (var i = 0; i < positions.Length; i++)
+        {
+            var (column, inKey) = (layout.Column(positions[i]), Array.IndexOf(layout.KeyPositions, positions[i]));
+            tenant[i] = inKey >= 0 && inKey < key.Length ? key[inKey] : ValueOf(write, column.Name);
+            if (tenant[i].IsNull || tenant[i].Type != column.Type)
+            {
+                return;
+            }
+        }
+
+        var ofCommit = write is not null && table.EffectiveGoal == SurvivalGoal.Region ? 1 : 0;
+        core.TableUsage.AddTenantCall(table.Database, tenants, tenant, Region, isFar: roundTrips > ofCommit);
+
+        static Datum ValueOf(RowWrite? write, string column) => write?.Values.FirstOrDefault(one => one.Key == column).Value ?? Datum.Null;
     }
 
     private UsedTables TablesOf(string database, IEnumerable<string> read, ImmutableArray<TransactionWrite> writes)

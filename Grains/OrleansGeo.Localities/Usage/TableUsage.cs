@@ -43,6 +43,19 @@ internal sealed class TableUsage(TimeProvider time)
         count = (count.Searches + 1, count.RowsRead + rowsRead, count.Children + children);
     }
 
+    /// <summary>Counts a statement that FOLLOWS would keep in one region. See <see cref="CallsByParent"/>.</summary>
+    public void AddCallByParent(TableDescriptor table, string key, string region, int roundTrips)
+    {
+        var (young, name) = (Young(), (table.Database, table.Id, key, region));
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(young.ByParent, name, out var exists);
+        young.Weight += exists ? 0 : 1;
+        count = (count.Calls + 1, count.RoundTrips + roundTrips);
+    }
+
+    /// <inheritdoc cref="TenantCounts.Add"/>
+    public void AddTenantCall(string database, long table, ReadOnlySpan<Datum> key, string region, bool isFar) =>
+        Young().Tenants.Add(database, table, key, region, isFar);
+
     /// <summary>Returns the counts of a database. Equal tables and regions may occur twice.</summary>
     public NodeTableUse Report(string database)
     {
@@ -58,7 +71,15 @@ internal sealed class TableUsage(TimeProvider time)
         var searches = from one in all.SelectMany(static generation => generation.Searches)
                        where one.Key.Database == database
                        select new ChildSearches(one.Key.Table, one.Key.Key, one.Value.Searches, one.Value.RowsRead, one.Value.Children);
-        return new(time.GetElapsedTime(all[0].ClearedAt.GetValueOrDefault(database, all[0].Began)), [.. calls], [.. searches]);
+        var byParent = from one in all.SelectMany(static generation => generation.ByParent)
+                       where one.Key.Database == database
+                       select new CallsByParent(one.Key.Table, one.Key.Key, one.Key.Region, one.Value.Calls, one.Value.RoundTrips);
+        return new(time.GetElapsedTime(all[0].ClearedAt.GetValueOrDefault(database, all[0].Began)), [.. calls], [.. searches])
+        {
+            ByParent = [.. byParent],
+            Tenants = [.. all.SelectMany(generation => generation.Tenants.Report(database))],
+            ForgottenCallsMax = all.Sum(static generation => generation.Tenants.ForgottenCallsMax),
+        };
     }
 
     /// <summary>Begins a new period for a database, or for all with null.</summary>
@@ -75,6 +96,9 @@ internal sealed class TableUsage(TimeProvider time)
         young.ClearedAt[database] = time.GetTimestamp();
         Array.ForEach([.. young.Calls.Where(one => one.Value.Subject.Database == database)], one => young.Calls.Remove(one.Key));
         Array.ForEach([.. young.Searches.Keys.Where(key => key.Database == database)], key => young.Searches.Remove(key));
+        Array.ForEach([.. young.ByParent.Keys.Where(key => key.Database == database)], key => young.ByParent.Remove(key));
+        young.Tenants.Clear(database);
+        _old?.Tenants.Clear(database);
     }
 
     // The ids of tables are positive, and unique in the cluster.
@@ -124,6 +148,11 @@ internal sealed class TableUsage(TimeProvider time)
         public Dictionary<CallKey, CallCount> Calls { get; } = [];
 
         public Dictionary<(string Database, long Table, string Key), (long Searches, long RowsRead, long Children)> Searches { get; } = [];
+
+        public Dictionary<(string Database, long Table, string Key, string Region), (long Calls, long RoundTrips)> ByParent { get; } = [];
+
+        // It has a bound of its own, so that many tenants do not shorten the period.
+        public TenantCounts Tenants { get; } = new();
 
         public Dictionary<string, long> ClearedAt { get; } = new(StringComparer.Ordinal);
     }

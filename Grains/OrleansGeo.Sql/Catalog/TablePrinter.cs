@@ -147,7 +147,7 @@ internal static class TablePrinter
         }),
     ];
 
-    private static string LiteralOf(Datum value, ColumnSpec column)
+    public static string LiteralOf(Datum value, ColumnSpec column)
     {
         var type = RowLayout.TypeOf(column);
         var text = type.Sql.Format(type.ToSql(value, new()));

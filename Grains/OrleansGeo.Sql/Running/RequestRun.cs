@@ -70,6 +70,10 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     {
         run.Request.Part.Inner?.Begin(run.Prepared.Plan);
         _thread.Meter = this;
+        if (run.Request.Part.Inner is null)
+        {
+            run.Scope.Whole.Tenant = default;
+        }
 
         // The parameters of an inner statement are variables, which its code has counted.
         _memory.CountParameters(run.Request.Part.Inner is null ? _context.Parameters : []);
@@ -113,6 +117,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         var calls = _transaction?.ReadsOf(read) ?? reads;
         if (calls.FindsRegions && NamedParents.Of(read) is { } parents)
         {
+            if (parents.Columns.SequenceEqual(read.Table.PlacingKeys[0].Columns))
+            {
+                run.Prepared.Plan.Parents.Note(run.Scope.Whole, StoreCatalog.InfoOf(read.Table), parents.Values);
+            }
+
             return new TenantCursor(read, parents, IsOnlyRead, _thread, calls, _context) { Near = run.Core.Host.Self.Region };
         }
 

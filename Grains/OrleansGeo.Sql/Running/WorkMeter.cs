@@ -34,19 +34,32 @@ internal readonly struct WorkMeter(GatewayServices core, RequestState scope)
         }
 
         var caller = request.Whole.Sql.GatewayRegion ?? core.Host.Self.Region;
+        var (plan, roundTrips) = (prepared.Plan, RoundTripsFrom(caller));
         if (block is null)
         {
-            CountTables(request.Whole.Database, caller, prepared.Plan);
+            plan.UsedTables.AddTo(core.TableUsage, request.Whole.Database, caller, roundTrips);
         }
         else
         {
-            block.AddStep(caller, prepared.Plan.UsedTables, RoundTripsFrom(caller));
+            block.AddStep(caller, plan.UsedTables, roundTrips);
+        }
+
+        var beyondCommit = Math.Max(0, roundTrips - (block is null && plan.FirstWritten?.EffectiveGoal == SurvivalGoal.Region ? 1 : 0));
+        plan.Parents.AddTo(core.TableUsage, core.View, caller, beyondCommit);
+        if (request.Part.Inner is null)
+        {
+            scope.Whole.Tenant.AddTo(core.TableUsage, request.Whole.Database, caller, isFar: beyondCommit > 0);
         }
     }
 
-    /// <summary>Does the same for a whole transaction that was sent to a node in a region.</summary>
-    public void CountTables(string database, string caller, PartPlan plan) =>
-        plan.UsedTables.AddTo(core.TableUsage, database, caller, RoundTripsFrom(caller));
+    /// <summary>Does the same for a select by key that this node has answered without operators.</summary>
+    public void CountLookup(string database, PartPlan plan)
+    {
+        var caller = core.Host.Self.Region;
+        var roundTrips = RoundTripsFrom(caller);
+        plan.UsedTables.AddTo(core.TableUsage, database, caller, roundTrips);
+        plan.Parents.AddTo(core.TableUsage, core.View, caller, roundTrips);
+    }
 
     /// <summary>Does the same for the commit of a block.</summary>
     public void CountCommit(TransactionUse block) => block.AddCommit(RoundTripsFrom(block.Region ?? core.Host.Self.Region));

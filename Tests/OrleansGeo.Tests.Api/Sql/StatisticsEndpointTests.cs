@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Views;
+using OrleansGeo.Hosting;
 using OrleansGeo.Reports;
 using OrleansGeo.Tests.Api.Access;
 using OrleansGeo.Tests.Api.Cli;
@@ -91,6 +92,38 @@ public sealed class StatisticsEndpointTests
         Assert.Matches(@"\nPlayers +\d+ kB +\d+ kB +Players_team_idx \d+ kB\nteams ", await geo.OkAsync("sizes", "shop"));
         await geo.OkAsync("statements", "shop", "--reset");
         Assert.DoesNotContain("DELETE", await geo.OkAsync("statements", "shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Long]
+    public async Task The_advice_for_tenants_is_in_REST_in_the_console_and_in_a_script()
+    {
+        using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
+        await using var node = await LoopbackNode.StartAsync(cluster.StoreOf(7));
+        await using var api = await ApiFixture.StartAsync(
+            null, null, static app => app.MapGeoConsole(), services => services.AddGeoConsole().AddSingleton(cluster.StoreOf(7)));
+        using var geo = new Geo(node.Address);
+        await geo.OkAsync("db", "create", "shop", "us-east1", "europe-west1");
+        await geo.OkAsync("sql", "shop", """
+            CREATE TABLE firms (id text PRIMARY KEY) LOCALITY REGIONAL BY ROW;
+            CREATE TABLE bills (id int PRIMARY KEY, firm text) LOCALITY REGIONAL BY ROW FOLLOWS firms (firm);
+            CREATE TABLE notes (id int PRIMARY KEY, firm text REFERENCES firms) LOCALITY REGIONAL BY ROW
+            """);
+        await geo.OkAsync("sql", "shop", "INSERT INTO firms (id, region) VALUES ('<acme>', 'us-east1'); SELECT pg_sleep(20)");
+        await geo.OkAsync("sql", "shop", "SELECT * FROM notes WHERE firm = '<acme>'");
+        for (var i = 0; i < 100; i++)
+        {
+            await geo.OkAsync("sql", "shop", "SELECT pg_sleep(0.5), count(*) FROM bills WHERE firm = '<acme>'");
+        }
+
+        var advice = (await api.SendAsync("GET", $"{Shop}/advice")).Is(200).Json.GetProperty("advice").EnumerateArray();
+        Assert.Equal(["follows", "tenant-region"], advice.Select(static one => one.GetProperty("kind").GetString()));
+        var page = (await api.SendAsync("GET", "/console/statements?db=shop")).Is(200).Text;
+        Assert.Matches("(?s)Keep the rows of notes with their parents.*at most.*Move a tenant of firms.*&lt;acme&gt;", page);
+        var script = await geo.OkAsync("advice", "shop");
+        Assert.Matches(@"(?s)saved up to \d+ round trips.*\nALTER TABLE .*saved about 100 round trips.*\nUPDATE ", script);
+        await geo.OkAsync("sql", "shop", "--", script);
+        Assert.StartsWith("-- No advice", await geo.OkAsync("advice", "shop"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -12,6 +12,9 @@ internal sealed record Evidence(ImmutableArray<NodeTableUse> Nodes, bool IsCompl
     /// <summary>The longest period of a node.</summary>
     public TimeSpan Period => Nodes.Select(static node => node.Period).DefaultIfEmpty().Max();
 
+    /// <summary>True if it is enough for advice about regions.</summary>
+    public bool CoversAllRegions => IsComplete && Nodes.All(static node => node.Period >= PlacementAdvisor.PeriodMin);
+
     /// <summary>The words for that period.</summary>
     public string InPeriod => $"In the last {AmountText.Age(Period.TotalSeconds)}";
 }
@@ -26,13 +29,19 @@ internal static class Advisor
     public const int SavedRowsMin = 10_000;
 
     /// <summary>Returns the advice about placement and then that about indexes, each with the largest saving first.</summary>
-    public static ImmutableArray<TableAdvice> Advise(DatabaseSpec database, TableDescriptor[] tables, Evidence evidence)
+    /// <param name="database">The database.</param>
+    /// <param name="tables">Its tables.</param>
+    /// <param name="evidence">Their use.</param>
+    /// <param name="mayFollow">False while the version of the cluster does not allow FOLLOWS.</param>
+    public static ImmutableArray<TableAdvice> Advise(
+        DatabaseSpec database, TableDescriptor[] tables, Evidence evidence, bool mayFollow = true)
     {
         var searches = evidence.Nodes.SelectMany(static node => node.Searches).ToLookup(static one => (one.Table, one.Key));
         var indexes = tables.SelectMany(table => table.Spec.ForeignKeys.Where(key => !IsIndexed(table, key))
             .Select(key => AdviseIndex(table, key, [.. searches[(table.Id, key.Name)]], evidence))).OfType<TableAdvice>()
             .OrderByDescending(static one => one.SavedRowsRead);
-        return [.. new PlacementAdvisor(database, tables, evidence).Advise(), .. indexes];
+        var following = mayFollow ? new FollowingAdvisor(database, tables, evidence).Advise() : [];
+        return [.. new PlacementAdvisor(database, tables, evidence).Advise(following), .. indexes];
     }
 
     /// <summary>Returns the name of a table in a statement that means the same on every search path.</summary>

@@ -13,12 +13,14 @@ internal sealed class PlacementAdvisor
     /// <summary>A change must save so many round trips, after those that it adds.</summary>
     public const int SavedMin = 100;
 
+    /// <summary>A change must save so many round trips for each one that it adds.</summary>
+    public const int HomeGainMin = 2;
+
     /// <summary>Every node must have counted for so long.</summary>
     public static readonly TimeSpan PeriodMin = TimeSpan.FromMinutes(1);
 
-    // How many round trips a change must save for each one that it adds. A write of a global table waits for the farthest region.
+    // A write of a global table waits for the farthest region, so that change must save more.
     private const int GlobalGainMin = 10;
-    private const int HomeGainMin = 2;
 
     private readonly DatabaseSpec _database;
     private readonly TableDescriptor[] _tables;
@@ -38,9 +40,10 @@ internal sealed class PlacementAdvisor
     }
 
     /// <summary>Returns the best changes, of which no two have a table in common.</summary>
-    public IEnumerable<TableAdvice> Advise()
+    /// <param name="following">The changes of the <see cref="FollowingAdvisor"/>. They win against others with the same saving.</param>
+    public IEnumerable<TableAdvice> Advise(List<TableAdvice> following)
     {
-        if (!_evidence.IsComplete || _evidence.Nodes.Any(static node => node.Period < PeriodMin))
+        if (!_evidence.CoversAllRegions)
         {
             return [];
         }
@@ -53,7 +56,8 @@ internal sealed class PlacementAdvisor
         var taken = new HashSet<string>(StringComparer.Ordinal);
         var best = new List<TableAdvice>();
         foreach (var advice in homes.Concat(movable.Select(table => TryChange([table], new TableLocality.Global()))).OfType<TableAdvice>()
-            .OrderByDescending(static one => one.SavedRoundTrips).ThenBy(static one => (one.Tables.Length, one.Kind))
+            .Concat(following).OrderByDescending(static one => one.SavedRoundTrips)
+            .ThenBy(static one => (one.Kind != AdviceKind.Follows, one.Tables.Length, one.Kind))
             .ThenBy(static one => one.Statement, StringComparer.Ordinal))
         {
             if (!taken.Overlaps(advice.Tables))

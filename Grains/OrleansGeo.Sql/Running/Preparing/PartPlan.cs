@@ -35,7 +35,7 @@ internal sealed class PartPlan
         Fences = Routines is null ? null : RoutineFences.Of(called, catalog);
         Needs = Queries.Aggregate(CodeNeeds.Of(called, Routines, catalog), static (all, query) => all | query.Needs);
         Tables = [.. TablesOf(Queries).UnionBy(Routines?.Tables ?? [], static table => table.Id)];
-        UsedTables = PlanTables.Of(catalog.View, Queries);
+        (UsedTables, Parents) = (PlanTables.Of(catalog.View, Queries), PlanParents.Of(catalog.View, Queries, Tables));
         Results = [.. Queries.Select(static query => ResultShape.Of(query))];
         FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.FindWritten(first, catalog))
             : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
@@ -97,6 +97,8 @@ internal sealed class PartPlan
     public ImmutableArray<TableDescriptor> Tables { get; }
 
     public UsedTables UsedTables { get; }
+
+    public PlanParents Parents { get; }
 
     /// <summary>Null unless the statements call routines. <see cref="Tables"/> has their tables too.</summary>
     public CalledRoutines? Routines { get; }

@@ -66,6 +66,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, TransactionAcce
         var (info, (region, columns)) = (InfoOf(table), table.Following!.Value);
         var types = RowLayout.Of(info).Types;
         var stored = parents.ConvertAll(values => columns.Zip(values, (column, value) => types[column].Store(value)).ToArray());
+        run.Prepared.Plan.Parents.Note(run.Scope.Whole, info, stored);
 
         // The chunks of a large write check their parents themselves, so its transaction must not collect them all.
         var regions = await OnGatewayAsync(() =>

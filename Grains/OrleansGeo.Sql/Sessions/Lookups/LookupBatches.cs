@@ -73,7 +73,7 @@ internal sealed class LookupBatches(SessionServices sql)
         }
         else
         {
-            meter.CountTables(request.Database, _core.Host.Self.Region, plan);
+            meter.CountLookup(request.Database, plan);
             results.Add(0, ParserNotices.AddTo(result, statement), state.Changed);
         }
 
