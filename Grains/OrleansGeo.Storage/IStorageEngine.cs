@@ -66,6 +66,12 @@ public interface IStorageEngine : IOrderedReader, IDisposable
     void ReclaimSpace();
 
     /// <summary>
+    /// Removes from all files of the store what was deleted or replaced before the call. It rewrites them in the background. Each step
+    /// returns what it waits for; take the next one a little later. Run one purge at a time.
+    /// </summary>
+    IEnumerable<string> Purge() => [];
+
+    /// <summary>
     /// True while the engine's background work lags far behind the writes. Bulk writers should pause then, or soon every write has to wait.
     /// </summary>
     bool IsBehind { get; }

@@ -32,6 +32,15 @@ internal static unsafe class NativeDatabase
         };
     }
 
+    /// <summary>Makes each change of the tables begin a new manifest, or restores the defaults. Returns the error, if any.</summary>
+    internal static string? LimitManifest(NativeHandle db, bool isTiny)
+    {
+        byte* error = null;
+        RocksDbNative.SetOptions(
+            db.Value, 2, ["max_manifest_file_size", "max_manifest_space_amp_pct"], isTiny ? ["1", "0"] : ["1073741824", "500"], &error);
+        return RocksDbError.Take(error);
+    }
+
     private static (nint Db, string? Error) TryOpen(string folder, RocksDbOptions options, string compression, HandleCount count)
     {
         using var native = new NativeHandle(RocksDbNative.OptionsCreate(), static (_, value) => RocksDbNative.OptionsDestroy(value), count);

@@ -62,7 +62,7 @@ public sealed unsafe partial class RocksDbEngine
         return _closedMemtables.Count >= ClosedMemtablesMax;
     }
 
-    private void RollNow()
+    internal void RollNow()
     {
         try
         {
@@ -137,7 +137,7 @@ public sealed unsafe partial class RocksDbEngine
     }
 
     // Closed memtables become tables in order.
-    private void NoteStored()
+    internal void NoteStored()
     {
         ulong waiting = 0;
         if (_closedMemtables.Count > 0 && RocksDbNative.PropertyInt(_db.Value, "rocksdb.num-immutable-mem-table", &waiting) == 0)
@@ -158,7 +158,7 @@ public sealed unsafe partial class RocksDbEngine
 
     // The log is synced, and nothing more is written to the covered segment. If waits is true, wait until all memtables closed so far are
     // tables.
-    private void CloseMemtable(long covered, bool waits)
+    internal void CloseMemtable(long covered, bool waits)
     {
         if (_memtableBytes > 0 || (waits && _closedMemtables.Count > 0))
         {
@@ -183,7 +183,7 @@ public sealed unsafe partial class RocksDbEngine
         }
     }
 
-    private void SyncLog()
+    internal void SyncLog()
     {
         try
         {
@@ -213,7 +213,7 @@ public sealed unsafe partial class RocksDbEngine
         }
     }
 
-    private void StoreYoung() => StoreYoungUpTo(long.MaxValue);
+    internal void StoreYoung() => StoreYoungUpTo(long.MaxValue);
 
     private void StoreYoungUpTo(long segment)
     {
@@ -271,6 +271,24 @@ public sealed unsafe partial class RocksDbEngine
         Invariant.Holds(section.YoungEntries == 0);
         StoreMoved();
         _log.KeepUntilStored(section.Number);
+    }
+
+    /// <summary>Writes a key as RocksDB has it already, so that the memtable is not empty.</summary>
+    internal void TouchMemtable()
+    {
+        byte[] key = [0];
+        using var cursor = OpenStoredCursor(0, key, [0, 0]);
+        _moved.Clear();
+        if (cursor.SeekAtOrAfter(key))
+        {
+            _moved.Put(key, cursor.Value);
+        }
+        else
+        {
+            _moved.Delete(key);
+        }
+
+        StoreMoved();
     }
 
     private void StoreMoved()

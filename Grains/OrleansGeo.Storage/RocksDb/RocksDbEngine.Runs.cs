@@ -44,7 +44,7 @@ public sealed unsafe partial class RocksDbEngine
         return !_memtables.Overlaps(start, end) ? Readiness.Ready : _closedMemtables.Count > 0 ? Readiness.Waiting : Readiness.InMemtable;
     }
 
-    private void CloseMemtableForFile()
+    internal void CloseMemtableForFile()
     {
         // The active segment continues, so this memtable covers only the segments before it.
         SyncLog();

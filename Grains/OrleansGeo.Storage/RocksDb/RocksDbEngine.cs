@@ -23,6 +23,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     private readonly RecentWriteSample _recent;
     private readonly SpaceReserve _reserve;
     private readonly StoreCheck _check;
+    private readonly StorePurge _purge;
     // Never enumerated to make a decision. Objects that are left when the engine is disposed are disposed with it.
     private readonly HashSet<IDisposable> _children = new(ReferenceEqualityComparer.Instance);
     private readonly Lock _childrenGate = new();
@@ -55,6 +56,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         _bulkFiles = new(_bulk, new(options.BulkFileBytes), _runs, this);
         _syncs = new("storage sync", SyncNow);
         _check = new(folder, db, _log, ThrowIfUnusable, FailAsDamaged);
+        _purge = new(this, db, _log, _bulkFiles);
     }
 
     /// <summary>The folder with the files of the store.</summary>
@@ -73,6 +75,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
     /// <summary>The number of log entries that are only in these segments.</summary>
     internal long YoungLogEntries => _young.Logs?.Count ?? 0;
+
+    internal bool HasClosedMemtables => _closedMemtables.Count > 0;
 
     /// <summary>The number of native objects of this engine that are alive; 0 after it was disposed.</summary>
     public int OpenHandles => _count.Open;
@@ -258,6 +262,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
     }
 
+    public IEnumerable<string> Purge() => _purge.Run();
+
     public void Dispose()
     {
         if (_disposed)
@@ -267,13 +273,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
         _disposed = true;
         _syncs.Dispose();
-        IDisposable[] children;
-        lock (_childrenGate)
-        {
-            children = [.. _children];
-        }
-
-        foreach (var child in children)
+        _purge.Dispose();
+        foreach (var child in ListChildren())
         {
             child.Dispose();
         }
@@ -351,6 +352,14 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
     }
 
+    internal IDisposable[] ListChildren()
+    {
+        lock (_childrenGate)
+        {
+            return [.. _children];
+        }
+    }
+
     private RocksDbCursor OpenStoredCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
         Own(new RocksDbCursor(this, _db, snapshot, start, end, isBulk: false, _count));
 
@@ -364,14 +373,14 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
     }
 
-    private StorageFailedException Fail(string message)
+    internal StorageFailedException Fail(string message)
     {
         var failure = new StorageFailedException(message);
         Interlocked.CompareExchange(ref _failure, failure, null);
         return failure;
     }
 
-    private Exception FailBy(string action, string error) => RocksDbError.IsDamage(error)
+    internal Exception FailBy(string action, string error) => RocksDbError.IsDamage(error)
         ? FailAsDamaged($"The store in {Folder} is damaged: {error}")
         : Fail($"{action} the store in {Folder} failed: {error}");
 

@@ -13,6 +13,9 @@ internal static unsafe partial class RocksDbNative
     [LibraryImport(Library, EntryPoint = "rocksdb_open", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint Open(nint options, string folder, byte** error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void SetOptions(nint db, int count, string[] names, string[] values, byte** error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_close")]
     internal static partial void Close(nint db);
 

@@ -62,6 +62,9 @@ internal sealed partial class WalSegment : IDisposable
     /// <summary>The segment may be freed once tables contain all writes up to the end of the segment with this number.</summary>
     internal long NeededUntilStored { get; set; }
 
+    /// <summary>True if the present content of the file must not outlast its segment.</summary>
+    internal bool MustBePurged { get; set; }
+
     internal static WalSegment Open(string path, Action<string>? synced)
     {
         var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -94,6 +97,20 @@ internal sealed partial class WalSegment : IDisposable
         RandomAccess.Write(_file, _header, 0);
         Sync();
         Written = HeaderBytes;
+        if (MustBePurged)
+        {
+            CutAt(HeaderBytes);
+            Allocate(bytes);
+            Sync();
+        }
+    }
+
+    /// <summary>Empties the file. The header of the newest segment must not need it.</summary>
+    internal void Clear()
+    {
+        CutAt(0);
+        Number = 0;
+        Sync();
     }
 
     /// <summary>True if a batch of this size fits.</summary>
@@ -178,6 +195,12 @@ internal sealed partial class WalSegment : IDisposable
     }
 
     public void Dispose() => _file.Dispose();
+
+    private void CutAt(long bytes)
+    {
+        RandomAccess.SetLength(_file, bytes);
+        (_size, MustBePurged) = (bytes, false);
+    }
 
     // Allocate the blocks first, then set the length: a full disk is detected here, and later writes change neither.
     private void Allocate(long bytes)

@@ -190,6 +190,12 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
         }
     }
 
+    /// <summary>Makes each file lose its present content when it is used again, or by <see cref="ClearFree"/>.</summary>
+    internal void MarkForPurge() => _all.ForEach(static segment => segment.MustBePurged = true);
+
+    /// <summary>Empties the marked files that are free. Call it right after a roll: a recovery then needs none of them.</summary>
+    internal void ClearFree() => _free.FindAll(static segment => segment.MustBePurged).ForEach(static segment => segment.Clear());
+
     /// <summary>The oldest section with young entries, in the segments up to a number; null if there is none.</summary>
     internal WalSection? OldestYoung(long segmentMax)
     {

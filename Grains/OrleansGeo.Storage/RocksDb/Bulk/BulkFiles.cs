@@ -41,6 +41,9 @@ internal sealed class BulkFiles(BulkBuffer buffer, BulkLimits limits, RunFolder 
     /// <summary>Completes when no file is being written.</summary>
     internal Task Written => _file?.IsWritten ?? Task.CompletedTask;
 
+    /// <summary>The id of the file that is neither ingested nor given up yet; zero if there is none.</summary>
+    internal long PendingId => _file is null ? 0 : _lastId;
+
     /// <summary>The bytes of the puts that RocksDB has got in files.</summary>
     internal long IngestedBytes { get; private set; }
 
