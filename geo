@@ -93,7 +93,7 @@ usage: ./geo <command>
   help                     show this text
 
 commands of the client for a running cluster; "./geo COMMAND --help" describes them, and docs/cli.md shows how to use them:
-  db, table, row, scan, count, sql, changes, txn, import, export, backup, explain, nodes, ranges, survival, ops, watch, profile,
+  db, table, row, tenant, scan, count, sql, changes, txn, import, export, backup, explain, nodes, ranges, survival, ops, watch, profile,
   completion, status, sessions, statements, advice, sizes, debug-bundle, verify-replicas, move
 
 exit codes: 0 success · 1 a build, test or check failed · 2 invalid usage · 3 a missing package could not be installed

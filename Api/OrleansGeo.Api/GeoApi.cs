@@ -98,6 +98,7 @@ public static class GeoApi
         TransactionEndpoints.Map(requests);
         OpenTransactionEndpoints.Map(requests);
         SqlEndpoints.Map(requests);
+        TenantEndpoints.Map(requests);
         StatisticsEndpoints.Map(requests);
         ExplainEndpoints.Map(requests);
         StoreEndpoints.Map(group);

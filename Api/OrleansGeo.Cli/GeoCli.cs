@@ -32,7 +32,7 @@ internal static partial class GeoCli
             StatisticsCommands.Statements(cli), StatisticsCommands.Advice(cli), StatisticsCommands.Sizes(cli),
             ImportCommand.Make(cli), ExportCommand.Make(cli), OperationCommands.Make(cli), ClusterCommands.Nodes(cli),
             ClusterCommands.Ranges(cli), ClusterCommands.Survival(cli), ExplainCommand.Make(cli), WatchCommand.Make(cli),
-            ChangesCommand.Make(cli),
+            ChangesCommand.Make(cli), TenantCommands.Make(cli),
             VerifyReplicasCommand.Make(cli),
             SessionCommands.Make(cli),
             BackupCommands.Make(cli), MoveCommand.Make(cli),

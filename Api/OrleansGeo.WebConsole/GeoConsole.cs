@@ -48,6 +48,9 @@ public static class GeoConsole
         new("sql", typeof(SqlPage), 0, EndpointRight.AnyKey),
         new("tables/{db}/{table}/{tab}", typeof(TablesPage), 0, EndpointRight.Read),
 
+        // It reads all rows of the tenant, and lists backups.
+        new("tenant/{db}/{table}", typeof(TenantPage), 0, EndpointRight.ReadAll) { Section = "tables" },
+
         // Its query counts among the statements of the database.
         new("objects/{db}", typeof(ObjectsPage), 0, EndpointRight.Read) { Section = "tables" },
     ];

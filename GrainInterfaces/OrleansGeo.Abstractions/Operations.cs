@@ -94,6 +94,10 @@ public sealed record OperationInfo(
     [Since(2)]
     internal HlcTimestamp? AsOf { get; init; }
 
+    /// <summary>The result of an erasure that is done; otherwise null.</summary>
+    [Since(4)]
+    internal Reports.ErasureReport? Erasure { get; init; }
+
     /// <summary>The backup that a verification reads; null for other operations. Only in the list of a node in this process.</summary>
     [NotEncoded]
     internal VerifiedBackup? Verified { get; init; }

@@ -36,9 +36,6 @@ internal sealed partial class Replica
     /// <summary>Test builds only: the full replicas of a range with a witness truncate their logs like any others.</summary>
     public const string BugVotersKeepNoLog = "witness.voters-keep-no-log";
 
-    // An idle range sends no message only to allow the truncation of fewer entries.
-    private const int IdleEntriesMax = 64;
-
     private readonly WitnessTruncation _truncation = new();
 
     private readonly struct HeldValues(Replica replica, Configuration configuration) : INodeValue
@@ -77,6 +74,9 @@ internal sealed partial class Replica
         }
     }
 
+    /// <summary>At a leader: tells the peers how far they may truncate the committed entries, however few these are.</summary>
+    public void HurryTruncation() => (_truncation.UrgentUpTo, _hasUnsent) = (_commit, true);
+
     /// <summary>Handles that the engine removed the applied state. Tells the leader, which then offers a snapshot.</summary>
     public void DropState()
     {
@@ -112,7 +112,7 @@ internal sealed partial class Replica
 
     // The voters may catch up after the last write. Without a message, a peer would keep the log of the whole outage until the next.
     private bool IsTruncationDue(PeerProgress peer) => !Configuration!.Witnesses.IsEmpty && QuorumHeldIndex() == _commit
-        && (peer.IsLogOnly ? _commit : TruncateIndexOfVoters(_commit)).Value - peer.SentTruncateIndex.Value > IdleEntriesMax
+        && _truncation.IsWorthMessage(peer.IsLogOnly ? _commit : TruncateIndexOfVoters(_commit), peer.SentTruncateIndex)
         && !PlantedBug.Is(BugKeepsLog);
 
     // Under constant writes some voter is always slightly behind. So after a refusal, stop truncation until it has caught up.

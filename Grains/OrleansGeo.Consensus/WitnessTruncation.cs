@@ -13,6 +13,9 @@ internal sealed class WitnessTruncation
     // The voters of one region do not fail at exactly the same entry. One that lags further behind the majority gets a snapshot.
     private const int LaggingEntriesMax = 4_096;
 
+    // An idle range sends no message only to allow the truncation of fewer entries, unless that is urgent.
+    private const int IdleEntriesMax = 64;
+
     private MonoTime _pausedUntil = MonoTime.Never;
 
     /// <summary>At a leader: the index that it sends to the witness.</summary>
@@ -20,6 +23,9 @@ internal sealed class WitnessTruncation
 
     /// <summary>At a leader: no witness was given a higher index, neither by it nor by an earlier leader.</summary>
     public LogIndex Highest { get; set; }
+
+    /// <summary>At a leader: an index up to this one is worth a message of its own.</summary>
+    public LogIndex UrgentUpTo { get; set; }
 
     /// <summary>The index up to which this replica may truncate its own log.</summary>
     public LogIndex Allowed { get; private set; }
@@ -47,6 +53,8 @@ internal sealed class WitnessTruncation
             Highest = LogIndex.Max(Highest, OfWitness);
         }
     }
+
+    public bool IsWorthMessage(LogIndex index, LogIndex sent) => index.Value - sent.Value > (sent < UrgentUpTo ? 0 : IdleEntriesMax);
 
     public void Pause(MonoTime until) => _pausedUntil = until;
 

@@ -15,11 +15,17 @@ public sealed partial class SubjectTests
         ["Explain"] = [],
         ["Expiry"] = ["Jobs"],
         ["Operations"] = ["Jobs"],
-        ["Backups"] = ["Jobs", "Operations"],
+        ["Tenants"] = [],
+        ["Erasure"] = ["Jobs", "Tenants"],
+        ["Backups"] = ["Jobs", "Operations", "Cluster", "Tenants", "Erasure"],
         ["QuorumRecovery"] = ["Jobs", "Operations"],
         ["Drafts"] = ["Jobs", "Operations"],
         ["Verification"] = ["Jobs"],
-        ["Services"] = ["Jobs", "Cluster", "Explain", "Expiry", "Operations", "Backups", "QuorumRecovery", "Verification", "Drafts"],
+        ["Services"] =
+        [
+            "Jobs", "Cluster", "Explain", "Expiry", "Operations", "Tenants", "Erasure", "Backups", "QuorumRecovery", "Verification",
+            "Drafts",
+        ],
     });
 
     private static readonly Subjects s_sql = new("OrleansGeo.Sql", Shared: ["Errors", "Settings", "Spilling"], new()

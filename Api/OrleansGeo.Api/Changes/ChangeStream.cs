@@ -11,14 +11,13 @@ namespace OrleansGeo.Api.Changes;
 /// <summary>
 /// The response of a change feed. It reads the next page when the client has taken the previous one, so it never holds more than one page.
 /// </summary>
-/// <param name="store">The store.</param>
-/// <param name="feed">The request of the first page.</param>
-/// <param name="options">The options of each request to the store.</param>
+/// <param name="readPage">Reads a page of the feed.</param>
+/// <param name="start">Where the first page begins.</param>
 /// <param name="held">Has the first page, unless there is an error.</param>
 /// <param name="first">The cost of the first page; and an error that is to be sent as an event, if the request has a cursor.</param>
 /// <param name="until">The stream ends when this timestamp is resolved; null if it does not end.</param>
 internal sealed class ChangeStream(
-    IGeoStore store, ChangeRequest feed, RequestOptions options, HeldPage held, (ResponseMeta Meta, GeoError? Error) first,
+    Func<ChangeStart, Task<GeoResult<ChangePage>>> readPage, ChangeStart start, HeldPage held, (ResponseMeta Meta, GeoError? Error) first,
     HlcTimestamp? until) : IResult
 {
     /// <summary>A client that takes no bytes for this long is disconnected. Each event that it has received has its cursor.</summary>
@@ -38,7 +37,7 @@ internal sealed class ChangeStream(
         var response = httpContext.Response;
         var events = new ChangeEvents(
             AcceptHeader.Names(httpContext.Request.Headers.Accept, ChangeEvents.LinesType), Int64Header.WantsStrings(httpContext),
-            feed.WithBefore);
+            GeoRequest.Of(httpContext).Query.IsTrue("before"));
         MetaHeaders.Write(response, first.Meta);
         response.ContentType = events.AsLines ? ChangeEvents.LinesType : ChangeEvents.ServerSentType;
         response.Headers.CacheControl = "no-store";
@@ -66,7 +65,7 @@ internal sealed class ChangeStream(
 
     private async Task SendFirstErrorAsync(HttpContext http, ChangeEvents events)
     {
-        var cursor = ((ChangeStart.After)feed.Start).Cursor;
+        var cursor = ((ChangeStart.After)start).Cursor;
         events.WriteProblem(http.Response.BodyWriter, new(first.Error!), cursor, Activity.Current?.Id ?? http.TraceIdentifier);
         await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
     }
@@ -102,7 +101,7 @@ internal sealed class ChangeStream(
                 return;
             }
 
-            var next = await ReadNextAsync(page, http, stopping);
+            var next = await ReadNextAsync(page, stopping);
             var problem = !ApiKeyAuthentication.IsStillAllowed(http) ? s_revoked
                 : ApiKeyAuthentication.Expiry(http) ?? (held.Replace(next) is { } error ? new GeoProblem(error) : null);
             if (problem is not null)
@@ -116,10 +115,10 @@ internal sealed class ChangeStream(
         }
     }
 
-    private Task<GeoResult<ChangePage>> ReadNextAsync(ChangePage page, HttpContext http, CancellationToken stopping) =>
+    private Task<GeoResult<ChangePage>> ReadNextAsync(ChangePage page, CancellationToken stopping) =>
         stopping.IsCancellationRequested
             ? Task.FromResult(new GeoResult<ChangePage>(null, s_stopping, first.Meta))
-            : store.ReadChangesAsync(feed with { Start = new ChangeStart.After(page.Cursor) }, options, http.RequestAborted);
+            : readPage(new ChangeStart.After(page.Cursor));
 
     // The last part is left in the buffer, so that it can leave together with the next event.
     private static async Task SendAsync(HttpContext http, List<byte[]> parts, TimeProvider time)

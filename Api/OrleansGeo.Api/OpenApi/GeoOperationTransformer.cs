@@ -36,6 +36,8 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             + "A null satisfies only 'column is null'; the opposite is 'column is not null'. Conditions can be combined with or, and, and "
             + "parentheses; put text in single quotes then. 'column.member.member' names a value inside a json column.",
         ["all"] = "true to confirm that all rows of the table are to be deleted. Needed without prefix and where, and refused with them.",
+        ["key"] = "The primary key of the tenant, in the format of prefix. It is required.",
+        ["at"] = "An earlier moment, as a version or an RFC 3339 time. By default the rows are the newest.",
         ["start"] = "Where the feed begins: now; rows, which first returns all rows; or after a version or an RFC 3339 time. Default now.",
         ["cursor"] = "The cursor of an earlier event: the feed continues after it, and start is ignored. Last-Event-ID takes precedence.",
         ["before"] = "true to add to each change the row as it was before.",

@@ -13,6 +13,7 @@ internal static class Sections
         ("Tables", "Create and change tables, columns and indexes."),
         ("Databases", "Create databases, and choose their regions."),
         ("Changes", "Follow the changes of rows."),
+        ("Tenants", "Show, export, follow, restore and erase a row with all rows that follow it."),
         ("Operations", "Follow and control changes that continue in the background."),
         ("Sessions", "See who waits for whom, and cancel or end a session."),
         ("Backups", "Back up, restore and copy tables."),

@@ -17,11 +17,6 @@ internal static class ChangeEndpoints
         + "application/x-ndjson. Every committed change arrives, and those of one key in order. Continue on any node with the cursor of "
         + "the last event, as the parameter cursor or the header Last-Event-ID";
 
-    private static readonly RequestShape s_shape = RequestShape.Plain.With("start", "cursor", "before", "until") with
-    {
-        MediaTypes = [ChangeEvents.ServerSentType, ChangeEvents.LinesType],
-    };
-
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -34,15 +29,19 @@ internal static class ChangeEndpoints
                 "/tables/{table}/changes", static (string db, string table, HttpContext http, IGeoStore store) =>
                     OpenAsync(db, table, http, store)),
             "streamTableChanges", "Streams the changes of a table");
-
-        static void Describe(RouteHandlerBuilder endpoint, string name, string title) => endpoint
-            .Describe(name, $"{title}. {Manner}", s_shape).Needs(EndpointRight.Read)
-            .Produces<ChangeEventView>(StatusCodes.Status200OK, ChangeEvents.ServerSentType, ChangeEvents.LinesType)
-            .ProducesProblem(StatusCodes.Status410Gone);
     }
 
-    // The first page is read before the response begins, so that its errors have a status.
-    private static async Task<IResult> OpenAsync(string database, string? table, HttpContext http, IGeoStore store)
+    /// <summary>Describes the endpoint of a feed, which may have further parameters.</summary>
+    public static void Describe(RouteHandlerBuilder endpoint, string name, string title, params string[] parameters) => endpoint
+        .Describe(name, $"{title}. {Manner}", RequestShape.Plain.With([.. parameters, "start", "cursor", "before", "until"]) with
+        {
+            MediaTypes = [ChangeEvents.ServerSentType, ChangeEvents.LinesType],
+        })
+        .Needs(EndpointRight.Read).Produces<ChangeEventView>(StatusCodes.Status200OK, ChangeEvents.ServerSentType, ChangeEvents.LinesType)
+        .ProducesProblem(StatusCodes.Status410Gone);
+
+    /// <summary>Answers with a feed. The first page is read before the response begins, so that its errors have a status.</summary>
+    public static async Task<IResult> OpenAsync(HttpContext http, Func<ChangeStart, Task<GeoResult<ChangePage>>> readPage)
     {
         var request = GeoRequest.Of(http);
         if (Read(http, request.Query, out var start, out var until) is { } invalid)
@@ -50,10 +49,9 @@ internal static class ChangeEndpoints
             return new GeoProblem(invalid);
         }
 
-        var feed = new ChangeRequest(database, table, start, request.Query.IsTrue("before")) { WithDrops = table is null };
         if (request.Query["until"] == "now")
         {
-            var now = await store.ReadChangesAsync(feed with { Start = ChangeStart.Now }, request.Options, http.RequestAborted);
+            var now = await readPage(ChangeStart.Now);
 
             // A cursor can still read the last changes of a dropped table. Its feed then ends by itself.
             if (!now.IsOk && (start is not ChangeStart.After || now.Error.Kind != GeoErrorKind.NotFound))
@@ -64,14 +62,19 @@ internal static class ChangeEndpoints
             until = now.Value?.Resolved;
         }
 
-        var first = await store.ReadChangesAsync(feed, request.Options, http.RequestAborted);
+        var first = await readPage(start);
         var held = new HeldPage(http.RequestServices.GetRequiredService<NodeMemory>(), GeoRequest.SourceOf(http).Caller);
         http.Response.RegisterForDispose(held);
         var error = held.Replace(first);
         return error is null || MustReconnect(http, error)
-            ? new ChangeStream(store, feed, request.Options, held, (first.Meta, error), until)
+            ? new ChangeStream(readPage, start, held, (first.Meta, error), until)
             : new GeoProblem(error, first.Meta);
     }
+
+    private static Task<IResult> OpenAsync(string database, string? table, HttpContext http, IGeoStore store) => OpenAsync(
+        http, start => store.ReadChangesAsync(
+            new(database, table, start, GeoRequest.Of(http).Query.IsTrue("before")) { WithDrops = table is null }, http.Options(),
+            http.RequestAborted));
 
     // A browser gives up after any status but 200, and connects again after a stream has ended.
     private static bool MustReconnect(HttpContext http, GeoError error) =>

@@ -98,9 +98,9 @@ internal static class ScanEndpoints
             _ => null,
         };
         var key = index?.ColumnNames() ?? table.Spec.PrimaryKey;
-        var prefix = KeyValues(query, "prefix", table, key, ref error);
-        var from = KeyValues(query, "from", table, key, ref error);
-        var to = KeyValues(query, "to", table, key, ref error);
+        var prefix = KeyValues(query["prefix"], "prefix", table, key, ref error);
+        var from = KeyValues(query["from"], "from", table, key, ref error);
+        var to = KeyValues(query["to"], "to", table, key, ref error);
         var where = error is null && query["where"] is { } text ? ConditionParser.Parse(text, table, "where", out error) : [];
         var order = query["order"] ?? "asc";
         if (order is not ("asc" or "desc"))
@@ -150,10 +150,11 @@ internal static class ScanEndpoints
         ? "The table has no indexes."
         : $"Indexes: {string.Join(", ", table.Spec.Indexes.Select(static one => $"{one.Name} ({string.Join(", ", one.Columns)})"))}.";
 
-    private static ImmutableArray<Datum>? KeyValues(
-        QueryParameters query, string name, TableInfo table, ImmutableArray<string> columns, ref GeoError? error)
+    /// <summary>Reads the first values of a key from the literals of a parameter. Returns null without them, or after an error.</summary>
+    internal static ImmutableArray<Datum>? KeyValues(
+        string? text, string name, TableInfo table, ImmutableArray<string> columns, ref GeoError? error)
     {
-        if (error is not null || query[name] is not { } text)
+        if (error is not null || text is null)
         {
             return null;
         }

@@ -61,6 +61,10 @@ internal sealed record OperationView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTime? AsOfTime { get; init; }
 
+    /// <summary>What an erasure has not removed; left out until it is done, and for other operations.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Reports.ErasureReport? Erasure { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static OperationView Of(OperationInfo info)
     {
@@ -74,6 +78,7 @@ internal sealed record OperationView(
             Examined = info.Examined > 0 ? info.Examined : null,
             Failure = info.Failure,
             FailureSqlState = info.FailureSqlState,
+            Erasure = info.Erasure,
             AsOf = moment?.ToString(),
             AsOfTime = moment is { } at ? TimeOf(at) : null,
         };

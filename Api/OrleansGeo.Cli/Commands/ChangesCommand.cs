@@ -15,18 +15,29 @@ internal static class ChangesCommand
     public static Command Make(CommandFactory cli)
     {
         var source = new Argument<string>("SOURCE") { Description = "a table as DATABASE.TABLE, or a database for all its tables" };
+        return Make(
+            cli, "changes", "print the changes of rows as they are committed; Ctrl-C ends it",
+            session => (PathOf(session.Get(source)), null), source);
+
+        static string PathOf(string name) => TableName.Parse(name)?.Path("changes") ?? RestPath.Of("databases", name, "changes");
+    }
+
+    /// <summary>Creates a command for a feed, given its path and the key of its tenant, if any.</summary>
+    public static Command Make(
+        CommandFactory cli, string name, string description, Func<CliSession, (string Path, string? Key)> sourceOf, params Symbol[] symbols)
+    {
         var start = new Option<string>("--start") { Description = "now (the default); rows: first all rows; or a version or a time" };
         var cursor = new Option<string>("--cursor") { Description = "continue after the event that had this cursor" };
         var until = new Option<string>("--until") { Description = "end when all changes up to now, a version or a time are printed" };
         var before = new Option<bool>("--before") { Description = "also print each row as it was before" };
-        return cli.New("changes", "print the changes of rows as they are committed; Ctrl-C ends it", async session =>
+        return cli.New(name, description, async session =>
         {
-            var path = TableName.Parse(session.Get(source))?.Path("changes") ?? RestPath.Of("databases", session.Get(source), "changes");
+            var (path, key) = sourceOf(session);
             var position = new Position { Cursor = session.Get(cursor) };
             while (true)
             {
                 var request = RestRequest.Get(RestPath.WithQuery(
-                    path, ("start", session.Get(start)), ("cursor", position.Cursor), ("until", session.Get(until)),
+                    path, ("key", key), ("start", session.Get(start)), ("cursor", position.Cursor), ("until", session.Get(until)),
                     ("before", session.Get(before) ? "true" : null))).With("Accept", "application/x-ndjson");
                 if (session.PrintsCurl(request) || (await FollowAsync(session, request, position) && session.Get(until) is not null))
                 {
@@ -35,7 +46,7 @@ internal static class ChangesCommand
 
                 await Task.Delay(s_pause, session.Host.Time, session.Cancellation);
             }
-        }, [source, start, cursor, until, before]);
+        }, [.. symbols, start, cursor, until, before]);
     }
 
     // Returns true if the node has ended the stream without a problem. After a problem, the next request gets its status.

@@ -121,6 +121,7 @@ internal static class OperationCommands
         .. operation.Items("lost").Select(DescribeLost),
         .. operation.Items("startedAnew").SelectMany(DescribeRebuilt),
         ("failure", FailureOf(operation)),
+        .. operation.Has("erasure") ? DescribeErasure(operation.GetProperty("erasure")) : [],
         .. operation.Has("index") ? operation.GetProperty("index").Items("findings").Select(DescribeFinding) : [],
     ]);
 
@@ -135,6 +136,12 @@ internal static class OperationCommands
             ("left behind", $"{left.Text("node")} returned with {left.Text("writes")} writes that the range lacks")),
     ];
 
+    private static IEnumerable<(string, string)> DescribeErasure(JsonElement erasure) =>
+    [
+        .. erasure.Items("backups").Select(static backup => ("in backup", $"{backup.Text("location")}/{backup.Text("name")}")),
+        .. erasure.Items("remains").Select(static remains => ("not erased", Cell.Of(remains))),
+    ];
+
     private static (string, string) DescribeFinding(JsonElement finding) =>
         (finding.Text("fault"), finding.Text("key") + (finding.Text("other") is { Length: > 0 } key ? $" and {key}" : ""));
 
@@ -145,6 +152,7 @@ internal static class OperationCommands
 
     private static string Progress(JsonElement operation) => operation.Has("index")
         ? $"{operation.GetProperty("index").Text("examined")} rows"
+        : operation.Text("kind") == "erase" ? $"{(operation.Has("examined") ? operation.Text("examined") : "0")} rows deleted"
         : $"{operation.Text("rangesDone")} of {operation.Text("ranges")} ranges"
             + (operation.Has("examined") ? $", {operation.Text("examined")} rows" : "");
 }

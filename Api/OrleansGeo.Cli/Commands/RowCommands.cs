@@ -18,11 +18,14 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
     {
         var commands = new RowCommands(cli, explains);
         return CommandFactory.Group("row", "read or write one row",
+        [
             commands.Get(),
             commands.Write("put", "put", "insert a row, or replace the whole row", hasValues: true),
             commands.Write("patch", "merge", "change the given columns of a row", hasValues: true),
             commands.Write("delete", "delete", "delete a row", hasValues: false),
-            commands.Write("increment", "increment", "add a number to a column: COLUMN=NUMBER", hasValues: true));
+            commands.Write("increment", "increment", "add a number to a column: COLUMN=NUMBER", hasValues: true),
+            .. explains ? [] : new[] { new TenantCommands(cli).Erase() },
+        ]);
     }
 
     private Command Get()
@@ -80,7 +83,8 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
     private static Argument<string[]> Words(string name, string description) =>
         new(name) { Description = description, Arity = ArgumentArity.OneOrMore };
 
-    private static ImmutableArray<Datum> ReadKey(TableSchema schema, string[] words)
+    /// <summary>Reads a key, and refuses further arguments.</summary>
+    public static ImmutableArray<Datum> ReadKey(TableSchema schema, string[] words)
     {
         var key = schema.ReadKey(words);
         if (words.Length != key.Length)

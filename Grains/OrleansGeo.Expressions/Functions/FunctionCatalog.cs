@@ -58,6 +58,7 @@ internal sealed class FunctionCatalog
         SystemCasts.AddTo(this);
         SessionFunctions.AddTo(this);
         StatisticsFunctions.AddTo(this);
+        TenantFunctions.AddTo(this);
         CatalogFunctions.AddTo(this);
         GatewayFunction.AddTo(this);
         PostgresNames.AddMissingOverloads(this);

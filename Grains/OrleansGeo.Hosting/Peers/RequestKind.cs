@@ -29,7 +29,7 @@ internal static class RequestKinds
         RangeOperation.Freeze => RequestKind.Merge,
         RangeOperation.TransferLeader => RequestKind.TransferLease,
         RangeOperation.Reconfigure => RequestKind.Reconfigure,
-        RangeOperation.Fence => RequestKind.ChangeSchema,
+        RangeOperation.Fence or RangeOperation.Erase => RequestKind.ChangeSchema,
         RangeOperation.Forward => RequestKind.Forward,
         _ => RequestKind.Other,
     };

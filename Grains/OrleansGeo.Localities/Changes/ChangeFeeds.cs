@@ -190,18 +190,17 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     // A timestamp at or above every acknowledged write.
     private async Task<(HlcTimestamp At, GeoError? Error)> LatestAsync(RequestState scope, ChangeSource feed)
     {
-        var latest = core.Host.Clock;
-        var error = await core.RefreshSystemAsync(scope);
+        if (await core.RefreshSystemAsync(scope) is { } late)
+        {
+            return (core.Host.Clock, late);
+        }
+
         foreach (var table in feed.TablesInUse(core.View))
         {
             scope.AddTable(table);
         }
 
-        error ??= await SpansByRange.AskAsync(
-            core, scope, SpansOf(feed), static span => new RangeOperation.LatestTimestamp(span),
-            end => latest = HlcTimestamp.Later(latest, (end.Outcome as RangeOutcome.Found)?.ReadAt ?? latest));
-        core.Host.TryObserve(latest);
-        return (latest, error);
+        return await SpansByRange.LatestAsync(core, scope, SpansOf(feed));
     }
 
     // The page may serve several readers, so it has neither the deadline nor the cancellation of the first.

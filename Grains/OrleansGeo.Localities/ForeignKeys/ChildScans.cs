@@ -239,10 +239,7 @@ internal sealed class ChildScans(GatewayServices core, OpenReads reads)
         public Search(ForeignKey key, LostParent[] parents, HlcTimestamp? readAt, bool needsWholeRows, string? region)
         {
             (Key, _layout) = (key, RowLayout.Of(key.Child));
-            var (index, prefix) = _layout.Indexes.Where(one => one.State.Phase == IndexPhase.Ready && !(readAt < one.State.ReadableFrom))
-                .Where(one => one.HasAllRowsWith(key.Columns))
-                .Select(one => (Index: (RowIndex?)one, Prefix: PrefixOf(one.KeyPositions.Take(one.Spec.Columns.Length))))
-                .Prepend((Index: null, Prefix: PrefixOf(_layout.KeyPositions))).MaxBy(static one => one.Prefix.Length);
+            var (index, prefix) = key.FindIndex(readAt);
             if (Array.FindIndex(prefix, column => key.MayBePadded[column]) is >= 0 and var padded)
             {
                 (prefix, _found) = (prefix[..(padded + 1)], []);
@@ -265,9 +262,6 @@ internal sealed class ChildScans(GatewayServices core, OpenReads reads)
                 Columns = needsWholeRows ? [] : key.Spec.Columns,
                 Region = region,
             };
-
-            int[] PrefixOf(IEnumerable<int> positions) =>
-                [.. positions.Select(position => Array.IndexOf(key.Columns, position)).TakeWhile(static column => column >= 0)];
         }
 
         public ForeignKey Key { get; }

@@ -76,6 +76,22 @@ internal sealed class ForeignKey(ForeignKeySpec spec, TableDescriptor child, Ref
     public Datum[] WithoutPadding(Datum[] values) => !MayBePadded.Contains(true) ? values
         : [.. values.Select((value, i) => MayBePadded[i] && !value.IsNull ? Datum.FromString(value.AsString().TrimEnd(' ')) : value)];
 
+    /// <summary>
+    /// Returns the index of the child that begins with most columns of the key, or null for its primary key, and the positions of those
+    /// columns in the foreign key.
+    /// </summary>
+    public (RowIndex? Index, int[] Prefix) FindIndex(HlcTimestamp? readAt)
+    {
+        var layout = RowLayout.Of(child);
+        return layout.Indexes.Where(one => one.State.Phase == IndexPhase.Ready && !(readAt < one.State.ReadableFrom))
+            .Where(one => one.HasAllRowsWith(Columns))
+            .Select(one => (Index: (RowIndex?)one, Prefix: PrefixOf(one.KeyPositions.Take(one.Spec.Columns.Length))))
+            .Prepend((Index: null, Prefix: PrefixOf(layout.KeyPositions))).MaxBy(static one => one.Prefix.Length);
+
+        int[] PrefixOf(IEnumerable<int> positions) =>
+            [.. positions.Select(position => Array.IndexOf(Columns, position)).TakeWhile(static column => column >= 0)];
+    }
+
     /// <summary>Lets the ranges of both tables refuse a request if one of the records is too old.</summary>
     public void AddTo(RequestState scope)
     {

@@ -63,6 +63,9 @@ internal sealed class GatewayServices
     /// <summary>Begins the triggers for writes outside of a statement. SQL sets it.</summary>
     public Func<RequestState, TransactionState, ITriggerRun> BeginTriggers { get; set; } = null!;
 
+    /// <summary>Returns the recorded answer of a request without the values of rows. SQL sets it.</summary>
+    public Func<ImmutableArray<byte>, ImmutableArray<byte>> WithoutValues { get; set; } = null!;
+
     /// <summary>The disk space of the statements of SQL that spill.</summary>
     public SpillQuota SpillQuota { get; }
 

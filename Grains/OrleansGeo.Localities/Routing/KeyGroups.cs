@@ -14,7 +14,7 @@ internal static class KeyGroups
         RangeOperation.LockRows rows => rows.Keys.Length > 1,
         RangeOperation.CheckLocks check => check.Keys.Length > 1,
         RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
-        RangeOperation.LatestTimestamp or RangeOperation.Fence => true,
+        RangeOperation.LatestTimestamp or RangeOperation.Fence or RangeOperation.Erase => true,
         RangeOperation.EstimateRows or RangeOperation.CountIntents => true,
         RangeOperation.FindIntents find => find.Keys.Length > 1,
         RangeOperation.Finish finish => finish.Count > 1,

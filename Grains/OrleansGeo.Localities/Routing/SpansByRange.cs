@@ -20,6 +20,18 @@ internal static class SpansByRange
         return (ranges, null);
     }
 
+    /// <summary>Returns a timestamp at or above all acknowledged writes in some spans. The clock of this node advances to it.</summary>
+    public static async Task<(HlcTimestamp At, GeoError? Error)> LatestAsync(
+        GatewayServices core, RequestState scope, IEnumerable<KeySpan> spans)
+    {
+        var latest = core.Host.Clock;
+        var error = await AskAsync(
+            core, scope, spans, static span => new RangeOperation.LatestTimestamp(span),
+            end => latest = HlcTimestamp.Later(latest, (end.Outcome as RangeOutcome.Found)?.ReadAt ?? latest));
+        core.Host.TryObserve(latest);
+        return (latest, error);
+    }
+
     /// <summary>
     /// Asks every range about its part of each span, and passes each answer on. Returns null when all have answered, else the first error,
     /// after all calls have ended. Only the hops of the slowest call count.

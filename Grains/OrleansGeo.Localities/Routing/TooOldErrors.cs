@@ -24,7 +24,7 @@ internal static class TooOldErrors
         }
 
         var keptMs = VersionRetention.OfTable(table, host.VersionRetentionMs);
-        var raised = oldest.AddMillis(keptMs) > host.Clock ? ", but kept them for less before" : string.Empty;
+        var raised = oldest.AddMillis(keptMs) > host.Clock ? ", but kept them for less before, or rows were erased" : string.Empty;
         return error with
         {
             Detail = $"{Setting(table, host)}{raised}; the oldest timestamp that can be read is {oldest}",

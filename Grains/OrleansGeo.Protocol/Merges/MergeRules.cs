@@ -28,6 +28,8 @@ internal static class MergeRules
         {
             Span = new(left.Span.Start, right.Span.End),
             Generation = generation,
+            ErasedUpTo = HlcTimestamp.Later(left.ErasedUpTo, right.ErasedUpTo),
+            ErasureSeal = HlcTimestamp.Earlier(left.ErasureSeal, right.ErasureSeal),
             Merge = new(generation) { Absorbed = new(right.Id, right.Span.Start) },
         };
     }

@@ -36,6 +36,9 @@ internal enum CommandKind : byte
 
     /// <summary>Takes over the keys and the data of the frozen right neighbour.</summary>
     Merge = 10,
+
+    /// <summary>Removes single versions and request records, whatever their age.</summary>
+    Erase = 11,
 }
 
 /// <summary>
@@ -172,6 +175,11 @@ internal static class RangeCommand
 
     public static RangeOutcome.Frozen ReadMerge(ReadOnlySpan<byte> payload) =>
         Decode(payload, "a merge command", ProtocolCodec.ReadRangeOutcomeFrozen);
+
+    public static byte[] Erase(RangeOperation.Erase erase) => Encode(CommandKind.Erase, writer => ProtocolCodec.WriteFields(writer, erase));
+
+    public static RangeOperation.Erase ReadErase(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "an erase command", ProtocolCodec.ReadRangeOperationErase);
 
     private static (Key, byte[]?) CopyOperation(ref CodecReader reader) => (reader.ReadKey(), reader.ReadOptionalBytes());
 

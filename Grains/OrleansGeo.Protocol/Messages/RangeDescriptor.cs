@@ -36,6 +36,7 @@ internal sealed record RangeDescriptor(
     private const byte WithWitness = 3;
     private const byte WithSchema = 4;
     private const byte WithMerge = 5;
+    private const byte WithErasure = 6;
 
     // No range is split and reconfigured this often.
     private const long GenerationsInEra = 1_000_000_000;
@@ -67,6 +68,12 @@ internal sealed record RangeDescriptor(
     /// <summary>The generation that the last merge of these keys created; zero if there was none.</summary>
     public long MergeGeneration => Merge?.Generation ?? 0;
 
+    /// <summary>An erasure has removed versions up to this timestamp, so the changes since an earlier one are not known.</summary>
+    public HlcTimestamp ErasedUpTo { get; init; }
+
+    /// <summary>The replica has applied all steps of the erasures that have sealed their ranges up to this time.</summary>
+    public HlcTimestamp ErasureSeal { get; init; }
+
     /// <summary>Returns the range as input for the planner, with no replica known to be ready.</summary>
     internal RangeSituation ToSituation(NodeId leader) => new(
         new(Configuration.Voters, Configuration.NonVoters, Configuration.Witnesses), Configuration.IsJoint, Goal, LeasePreferences, leader)
@@ -80,7 +87,8 @@ internal sealed record RangeDescriptor(
     /// <summary>Writes the descriptor after a version byte, in the oldest format that can represent it.</summary>
     public void Write(CodecWriter writer)
     {
-        var format = Merge is not null ? WithMerge
+        var format = ErasedUpTo != HlcTimestamp.Zero || ErasureSeal != HlcTimestamp.Zero ? WithErasure
+            : Merge is not null ? WithMerge
             : MinSchemaVersion != 0 ? WithSchema
             : IsWitnessLogTruncated ? WithWitness
             : IsGlobal ? WithFlags : Plain;
@@ -108,6 +116,13 @@ internal sealed record RangeDescriptor(
             writer.WriteInt32(MinSchemaVersion);
         }
 
+        if (format == WithErasure)
+        {
+            writer.WriteTimestamp(ErasedUpTo);
+            writer.WriteTimestamp(ErasureSeal);
+            writer.WriteBool(Merge is not null);
+        }
+
         if (Merge is not null)
         {
             ProtocolCodec.Write(writer, Merge);
@@ -117,7 +132,7 @@ internal sealed record RangeDescriptor(
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     public static RangeDescriptor Read(ref CodecReader reader)
     {
-        var format = reader.ReadVersion("a range descriptor", WithMerge);
+        var format = reader.ReadVersion("a range descriptor", WithErasure);
         var id = new RangeId(reader.ReadInt64());
         var span = new KeySpan(reader.ReadKey(), reader.ReadKey());
         var generation = reader.ReadInt64();
@@ -129,7 +144,9 @@ internal sealed record RangeDescriptor(
             IsGlobal = format >= WithFlags && reader.ReadBool(),
             IsWitnessLogTruncated = format >= WithWitness && reader.ReadBool(),
             MinSchemaVersion = format >= WithSchema ? reader.ReadInt32() : 0,
-            Merge = format >= WithMerge ? ProtocolCodec.ReadMergeState(ref reader) : null,
+            ErasedUpTo = format == WithErasure ? reader.ReadTimestamp() : HlcTimestamp.Zero,
+            ErasureSeal = format == WithErasure ? reader.ReadTimestamp() : HlcTimestamp.Zero,
+            Merge = format == WithMerge || (format == WithErasure && reader.ReadBool()) ? ProtocolCodec.ReadMergeState(ref reader) : null,
         };
     }
 

@@ -53,7 +53,10 @@ internal static class VersionRetention
     }
 
     // A backup or copy has its moment, at which a table may have had another name. The checks choose a timestamp after their beginning.
-    private static HlcTimestamp? ReadsFrom(OperationRecord operation, TableDescriptor table) => operation.Job?.AsOf
-        ?? (operation.Table == table.Spec.Name && (operation.Index?.Work is IndexWork.Verify || ValidationKinds.Contains(operation.Job))
-            ? operation.Begun : null);
+    // An erasure tells its rows from later ones with the same keys by their versions.
+    private static HlcTimestamp? ReadsFrom(OperationRecord operation, TableDescriptor table) =>
+        operation.Job?.AsOf ?? (operation.Job?.Kind == ErasureState.Kind || IsCheckOf(operation, table) ? operation.Begun : null);
+
+    private static bool IsCheckOf(OperationRecord operation, TableDescriptor table) =>
+        operation.Table == table.Spec.Name && (operation.Index?.Work is IndexWork.Verify || ValidationKinds.Contains(operation.Job));
 }

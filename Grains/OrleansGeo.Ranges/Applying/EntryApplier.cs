@@ -123,6 +123,9 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
             case CommandKind.Merge:
                 replica.Merges.Apply(RangeCommand.ReadMerge(payload), turn);
                 break;
+            case CommandKind.Erase:
+                new RangeErasure(node, replica).Apply(RangeCommand.ReadErase(payload), turn);
+                break;
             default:
                 throw new CodecException($"a range command of kind {payload[1]}");
         }

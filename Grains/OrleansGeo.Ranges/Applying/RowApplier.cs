@@ -139,7 +139,7 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
         turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
     }
 
-    private void PutRecord(in RequestStamp request, GroupCommitBatch turn)
+    public void PutRecord(in RequestStamp request, GroupCommitBatch turn)
     {
         replica.Garbage.NoteRequestRecord(request.KeepUntil);
         EncodeRecord(request, turn);

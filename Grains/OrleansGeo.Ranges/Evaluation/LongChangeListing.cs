@@ -28,14 +28,14 @@ internal sealed class LongChangeListing : LongRead
     public override bool IsDone => _versions.IsDone;
 
     /// <summary>Records the read, and returns its answer. That may have a rest.</summary>
-    public static RangeOutcome Begin(RangeId range, RangeData data, RangeOperation.Refresh refresh)
+    public static RangeOutcome Begin(RangeDescriptor range, RangeData data, RangeOperation.Refresh refresh)
     {
-        if (data.IsTooOld(refresh.From))
+        if (data.HasLostChanges(range, refresh.From))
         {
             return new RangeOutcome.ConditionChecked(false);
         }
 
-        var listing = new LongChangeListing(range, data, refresh);
+        var listing = new LongChangeListing(range.Id, data, refresh);
         data.Reads.Record(listing.Span, refresh.To);
         using (var cursor = data.Rows.Mvcc.OpenCursor(data.Storage, listing.Span))
         {

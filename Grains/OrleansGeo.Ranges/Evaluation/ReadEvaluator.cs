@@ -151,7 +151,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             case RangeOperation.TransactionalScan scan:
                 return ReadForTransaction(scan, at);
             case RangeOperation.Refresh { ListsChanges: true } refresh:
-                return LongChangeListing.Begin(view.Descriptor.Id, data, refresh);
+                return LongChangeListing.Begin(view.Descriptor, data, refresh);
             case RangeOperation.Refresh refresh:
                 return refresh.IsOfExistence ? ExistAt(refresh) : HoldsAt(refresh);
             case RangeOperation.LatestTimestamp:
@@ -199,8 +199,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             return view.MovedFrom(scan.Descending ? scan.Span.End : scan.Span.Start);
         }
 
-        return scan.ChangesAfter is { } after && data.IsTooOld(after) && !PlantedBug.Is(BugChangesBelowThreshold)
-            ? new RangeOutcome.TooOld(data.Threshold)
+        return scan.ChangesAfter is { } after && data.HasLostChanges(view.Descriptor, after) && !PlantedBug.Is(BugChangesBelowThreshold)
+            ? new RangeOutcome.TooOld(data.ChangesFrom(view.Descriptor))
             : null;
     }
 
@@ -314,7 +314,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             Batches = scan.Fragment is null ? ColumnBatches.None : data.Rows.Columns.At(HlcTimestamp.Earlier(at, batchesAt ?? at)),
 
             // Deletions up to the threshold may have been collected.
-            UnchangedSince = data.Threshold,
+            UnchangedSince = data.ChangesFrom(view.Descriptor),
         };
 
     // If a row that the scan answers, or would answer, has a later version, the whole scan moves up to the highest allowed timestamp.
@@ -368,7 +368,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     private RangeOutcome HoldsAt(RangeOperation.Refresh refresh)
     {
         // A later version that made it untrue may have been collected.
-        if (PlantedBug.Is(KeyCheck.BugNoRefresh) || data.IsTooOld(refresh.From))
+        if (PlantedBug.Is(KeyCheck.BugNoRefresh) || data.HasLostChanges(view.Descriptor, refresh.From))
         {
             return new RangeOutcome.ConditionChecked(PlantedBug.Is(KeyCheck.BugNoRefresh));
         }

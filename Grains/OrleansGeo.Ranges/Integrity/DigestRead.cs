@@ -46,7 +46,7 @@ internal sealed class DigestRead : LongRead
             return new RangeOutcome.NoReplica();
         }
 
-        var (oldest, newest) = (replica.Data.Threshold, replica.Data.BelowIntents(replica.Timestamps.Resolved().Resolved));
+        var (oldest, newest) = (replica.Data.ChangesFrom(range), replica.Data.BelowIntents(replica.Timestamps.Resolved().Resolved));
         var scope = !request.MayNarrow ? request.Scope
             : request.Scope with { Since = HlcTimestamp.Later(request.Scope.Since, oldest), At = newest };
         var read = new DigestRead(replica.Id, scope, request.MayNarrow ? limits.DigestWork : long.MaxValue);

@@ -8,6 +8,8 @@ internal sealed class SnapshotSource(Node node)
     private readonly SortedDictionary<long, SnapshotView> _views = [];
     private MonoTime _wakeAt = MonoTime.Forever;
 
+    public bool Sends(RangeId range) => _views.Values.Any(view => view.Range == range);
+
     public void Answer(NodeId from, SnapshotFetch fetch)
     {
         var now = node.Clock.Mono();

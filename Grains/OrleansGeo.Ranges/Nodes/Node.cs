@@ -53,7 +53,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Snapshots = new(this);
         SnapshotIntake = new(this);
         Recovery = parts.Recovery(this);
-        GarbageCollector = new(this);
+        (GarbageCollector, Erasures) = (new(this), new(this));
         (Load, Rebalancer) = (new(this), new(this));
         Space = new(this);
         RangeIds = new(this);
@@ -195,6 +195,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     internal ITransactionRecovery Recovery { get; }
 
     internal GarbageCollectionPacer GarbageCollector { get; }
+
+    internal NodeErasures Erasures { get; }
 
     internal NodeLoad Load { get; }
 

@@ -65,6 +65,9 @@ internal sealed class DurableLog
     /// <summary>Makes the next compaction remove the older half of the log, however short it is.</summary>
     public bool MustHalve { get; set; }
 
+    /// <summary>The log must lose its entries up to this one, even if a follower then needs a snapshot.</summary>
+    public LogIndex MustDiscard { get; set; }
+
     /// <summary>The range as of the last applied entry; null while the replica waits for its first snapshot.</summary>
     public RangeDescriptor? Descriptor => State.Descriptor;
 
@@ -161,6 +164,11 @@ internal sealed class DurableLog
         var keepBytes = _host.Options.LogKeepBytes;
         var snapshotBytesMax = Math.Max(4 * keepBytes, _host.Options.SplitBytes);
         var upTo = LogIndex.Min(Applied, Core.CompactableIndex(keepBytes, snapshotBytesMax, neededFrom, _host.Clock.Mono(), MustHalve));
+        if (MustDiscard > upTo)
+        {
+            upTo = LogIndex.Max(upTo, LogIndex.Min(MustDiscard, Core.CompactableIndex(0, 0, null, _host.Clock.Mono(), halves: true)));
+        }
+
         if (upTo > State.Truncated)
         {
             Truncate(upTo, turn);

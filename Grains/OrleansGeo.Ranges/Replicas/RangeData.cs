@@ -43,6 +43,12 @@ internal sealed class RangeData(RowStorage rows)
 
     public bool IsTooOld(HlcTimestamp at) => at < Threshold && !PlantedBug.Is(BugReadsBelow);
 
+    /// <summary>True if a version above a timestamp may be missing, because it was collected or erased.</summary>
+    public bool HasLostChanges(RangeDescriptor range, HlcTimestamp above) => IsTooOld(above) || above < range.ErasedUpTo;
+
+    /// <summary>The oldest timestamp above which all versions are there.</summary>
+    public HlcTimestamp ChangesFrom(RangeDescriptor range) => HlcTimestamp.Later(Threshold, range.ErasedUpTo);
+
     /// <summary>
     /// The newest timestamp at which every key can be read here: the resolved timestamp, and below every intent that is not resolved yet.
     /// </summary>

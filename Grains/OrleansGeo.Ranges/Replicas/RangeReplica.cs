@@ -231,7 +231,7 @@ internal sealed class RangeReplica
             return;
         }
 
-        if (Applied != before || Log.MustHalve || _core.KeepsLogForVoters)
+        if (Applied != before || Log.MustHalve || Log.MustDiscard > Log.State.Truncated || _core.KeepsLogForVoters)
         {
             Log.Compact(_core.IsLogOnly ? Snapshots.NeededFrom : null, turn);
             Log.StoreApplied(turn);

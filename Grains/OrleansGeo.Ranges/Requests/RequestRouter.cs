@@ -215,6 +215,12 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.Digest digest:
                 node.Reply(caller, DigestRead.Begin(replica, digest, node.Options.WorkLimits));
                 break;
+            case RangeOperation.ReadHistory history:
+                HistoryRead.Handle(node, replica, caller, history);
+                break;
+            case RangeOperation.Erase erase:
+                new RangeErasure(node, replica).Handle(caller, erase);
+                break;
             case RangeOperation.Status:
                 node.Reply(caller, replica.Describe());
                 break;

@@ -28,6 +28,11 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
                 return (null, FutureTimestamps.OfRead(core.Host, moment, "at"));
             }
 
+            if (Erasure.ErasureRules.CheckPastIsWhole(core.View, database) is { } erasing)
+            {
+                return (null, erasing);
+            }
+
             return await ReadGivenAsync(scope, database, tables, moment);
         }
 
@@ -99,15 +104,21 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         }
 
         var result = await tasks.SendAsync(new BackupTask.Find(name) { Location = location }, scope: scope);
-        return (result.Backups, result.Problem switch
+        return (result.Backups, ErrorOf(result));
+    }
+
+    /// <summary>Returns the keys that were erased after a backup.</summary>
+    public async Task<(ImmutableArray<ErasedKeys> Keys, GeoError? Error)> ReadErasuresAsync(
+        RequestState scope, string location, string folder)
+    {
+        // Nodes of the previous release do not know the task.
+        if (core.View.Version < ClusterVersion.Fourth)
         {
-            TaskProblem.None => null,
-            TaskProblem.NoLocation => new(
-                GeoErrorKind.NotFound, "location-not-found",
-                    $"{result.Reason}; nodes get their locations with --backup-location", "location"),
-            TaskProblem.Delayed => Unavailable(result),
-            _ => new(GeoErrorKind.Unprocessable, "location-unusable", result.Reason!, "location"),
-        });
+            return ([], null);
+        }
+
+        var result = await tasks.SendAsync(new BackupTask.ReadErasures(folder) { Location = location }, scope: scope);
+        return ([.. result.Erasures ?? []], ErrorOf(result));
     }
 
     /// <summary>Returns the newest valid manifest of the backups with a name. A backup that it needs may be missing.</summary>
@@ -212,6 +223,15 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
 
     private static GeoError Incomplete(BackupRef backup, string? reason) =>
         new(GeoErrorKind.Unprocessable, "backup-incomplete", $"the backup {backup.Name} cannot be used: {reason}", "backup");
+
+    private static GeoError? ErrorOf(TaskResult result) => result.Problem switch
+    {
+        TaskProblem.None => null,
+        TaskProblem.NoLocation => new(
+            GeoErrorKind.NotFound, "location-not-found", $"{result.Reason}; nodes get their locations with --backup-location", "location"),
+        TaskProblem.Delayed => Unavailable(result),
+        _ => new(GeoErrorKind.Unprocessable, "location-unusable", result.Reason!, "location"),
+    };
 
     private static GeoError Unavailable(TaskResult result) =>
         new(GeoErrorKind.DeadlineExceeded, "location-unavailable", result.Reason!, RetryAfterMs: 1000);

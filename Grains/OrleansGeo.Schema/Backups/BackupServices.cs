@@ -10,21 +10,22 @@ internal sealed class BackupServices
     private readonly GatewayServices _core;
 
     public BackupServices(
-        GatewayServices core, CatalogServices schema, FixedTimestampReads fixedReads, OperationQueries operations, RequestHandlers handlers)
+        GatewayServices core, CatalogServices schema, RowServices rows, OperationQueries operations, RequestHandlers handlers)
     {
         _core = core;
         var (reader, commit, fences) = (schema.Reader, schema.Commit, schema.Fences);
         var tasks = new TaskSender(core);
         var (catalog, deletion) = (new BackupCatalog(core, reader, tasks), new BackupDeletion(tasks));
-        Worker = new(core, new(core, fixedReads), schema.Changes);
+        Worker = new(core, new(core, rows.FixedReads), schema.Changes);
         var begins = new OperationBegins(core, reader, commit);
         var requests = new BackupRequests(core, begins, commit, catalog);
         Scheduler = new(core, commit, begins, requests, catalog);
         Jobs =
         [
             new BackupJob(core, tasks, catalog, deletion), new BackupVerification(tasks), deletion,
-            new RestoreJob(RestoreJob.Restore, core, tasks, fences), new RestoreJob(RestoreJob.Copy, core, tasks, fences),
+            new RestoreJob(RestoreJob.Restore, core, rows, tasks, fences), new RestoreJob(RestoreJob.Copy, core, rows, tasks, fences),
         ];
+        Erasures = new(core, tasks);
         Add(handlers, requests, new(core, commit, requests), operations);
         handlers.AddLocal("schedule-statistics", (ListScheduleStatistics _) => new Listing<ScheduleStatistics>(Measure().Schedules));
     }
@@ -32,6 +33,8 @@ internal sealed class BackupServices
     public BackupWorker Worker { get; }
 
     public ImmutableArray<IOperationJob> Jobs { get; }
+
+    public BackupErasures Erasures { get; }
 
     public BackupScheduler Scheduler { get; }
 

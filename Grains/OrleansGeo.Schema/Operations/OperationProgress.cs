@@ -25,6 +25,7 @@ internal sealed class OperationProgress(GatewayServices core)
                 Failure = state.Failure,
                 FailureSqlState = operation.FailureSqlState,
                 AsOf = state.AsOf,
+                Erasure = operation.State == OperationState.Done ? ErasureState.Of(operation)?.Report : null,
             };
         }
 

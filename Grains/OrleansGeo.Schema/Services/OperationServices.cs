@@ -1,10 +1,12 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Backups;
 using OrleansGeo.Schema.Drafts;
+using OrleansGeo.Schema.Erasure;
 using OrleansGeo.Schema.Expiry;
 using OrleansGeo.Schema.Jobs;
 using OrleansGeo.Schema.Operations;
 using OrleansGeo.Schema.QuorumRecovery;
+using OrleansGeo.Schema.Tenants;
 using OrleansGeo.Schema.Verification;
 
 namespace OrleansGeo.Schema.Services;
@@ -21,7 +23,7 @@ internal sealed class OperationServices
         var (reader, commit, fences, progress) = (catalog.Reader, catalog.Commit, catalog.Fences, new OperationProgress(core));
         _operations = new(core, commit, catalog.Placement, progress);
         _partitions = new(core, reader, commit, fences, catalog.Placement, store);
-        Backups = new(core, catalog, rows.FixedReads, _operations, handlers);
+        Backups = new(core, catalog, rows, _operations, handlers);
         var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);
         var backfill = new IndexBackfill(core, rows.TransactionReads, rows.Resolver, rows.Removal);
         var tests = new RowTests(core, rows.FixedReads, rows.Reads);
@@ -32,6 +34,7 @@ internal sealed class OperationServices
             .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, tests, store)),
             .. Backups.Jobs,
             deletion,
+            AddTenants(core, rows, commit, handlers),
         ];
         Differences = new(core);
         var drafts = new DraftRecovery(core, commit);
@@ -80,6 +83,15 @@ internal sealed class OperationServices
     public KnownDifferences Differences { get; }
 
     public JobRunner Runner { get; }
+
+    private ErasureJob AddTenants(GatewayServices core, RowServices rows, CatalogCommit commit, RequestHandlers handlers)
+    {
+        var erasure = new ErasureJob(core, rows, commit, Backups.Erasures);
+        new TenantRequests(core, rows, Backups.Erasures.ListAsync).AddTo(handlers);
+        handlers.Add("erase-rows", (RequestState scope, EraseRows request) =>
+            _operations.AnswerAsync(scope, erasure.BeginAsync(scope, request)));
+        return erasure;
+    }
 
     private void AddValidations(ValidationRequests requests, RequestHandlers handlers)
     {

@@ -36,6 +36,7 @@ internal sealed class GatewayCalls(PartRun run, RequestRun statement)
             Sessions.EndAsync((int)arguments[0].AsInt64, terminates: true, arguments is [_, var timeout] ? timeout.AsInt64 : 0),
         _ when function is AdvisoryFunction advisory => new AdvisoryFunctions(run, this).CallAsync(advisory, arguments),
         var name when StatisticsFunctions.Has(name) => StatisticsCalls.CallAsync(Live, function, arguments),
+        var name when TenantFunctions.Has(name) => new TenantCalls(run).CallAsync(function, arguments),
         _ => throw new InvalidOperationException($"{function} has no body."),
     };
 

@@ -30,6 +30,7 @@ internal class SqlServices
         (RecentCommits, Drafts, Snapshots) = (new(core), new(core, rows), new(core));
         Statements = new(core.Host.Self.Region);
         core.BeginTriggers = (scope, transaction) => new WriteTriggers(this, scope, transaction);
+        core.WithoutValues = RequestRecords.WithoutValues;
     }
 
     public GatewayServices Core { get; }
@@ -74,11 +75,12 @@ internal class SqlServices
     public Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement) =>
         _definitions.RunAsync(DefinitionOf(request), statement);
 
+    public IGeoStore StoreOf(PartRequest request) => new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
+
     public DefinitionRequest DefinitionOf(PartRequest request)
     {
-        var store = new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
         var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
-        return new(store, request.Scope, request.Whole.Database, key) { Connection = request.Whole.Sql.Connection };
+        return new(StoreOf(request), request.Scope, request.Whole.Database, key) { Connection = request.Whole.Sql.Connection };
     }
 
     /// <summary>Cancels an operation that a statement has begun. Its caller needs no right for the whole cluster.</summary>

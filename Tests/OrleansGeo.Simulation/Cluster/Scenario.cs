@@ -199,6 +199,11 @@ internal sealed class Scenario
         "tenants", "tenants move between regions, while ranges and nodes change", SwarmFeatures.DrawTenants,
         [.. new MovingTenants().Events]);
 
+    /// <summary>The erasure and the restore of tenants, beside the features that disturb ranges and nodes.</summary>
+    public static Scenario Erasure { get; } = OfTables(
+        "erasure", "one tenant is erased and another restored, while ranges and nodes change", SwarmFeatures.DrawErasure,
+        [.. new ErasedTenants().Events]);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
@@ -206,6 +211,7 @@ internal sealed class Scenario
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
         FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Growth, Swarm, HotRows, Loads, Upserts, Calls, Tenants,
+        Erasure,
     ];
 
     /// <summary>Its name on the command line.</summary>

@@ -24,7 +24,8 @@ internal static class SwarmFeatures
         new HotCounters(), new BatchesOfColumns(), new ComputedSums(),
         new FiredTriggers(), new ChangingTypes(), new ReplacedViews(), new CrossedWaits(), new DatabaseSettings(),
         new LongOutages(), new AtomicImports(), new NewTableLoads(), new LargeRows(), new LargeTruncations(), new NamedSequences(),
-        new SortedFiles(), new PartialImports(), new RestartedCalls(), new MovingTenants(), new LateUpgrade(), new Settling(),
+        new SortedFiles(), new PartialImports(), new RestartedCalls(), new MovingTenants(), new ErasedTenants(), new LateUpgrade(),
+        new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature that all seeds can draw was drawn, and did its work.</summary>
@@ -82,6 +83,22 @@ internal static class SwarmFeatures
             _ => 0,
         },
         needsRegions: true);
+
+    /// <summary>The options of a seed with <see cref="ErasedTenants"/>. Its faults last through all stages of the erasure.</summary>
+    public static SimRunOptions DrawErasure(ulong seed)
+    {
+        var options = Draw(
+            seed,
+            static feature => feature switch
+            {
+                ErasedTenants => 1,
+                RangeChanges or Merges or CarriedRequests or OvertakenMessages or FailingReplicas or WrongClock or DividedTransactions
+                    or LostCleanups or DeadNodes or JoiningNodes or HalvedLogs or ComparedReplicas or Settling => feature.Chance,
+                _ => 0,
+            },
+            needsRegions: true);
+        return options with { EndMicros = 130_000_000, ThinkMsMax = 3_000 };
+    }
 
     /// <summary>Lists what a seed drew; null for a run of another scenario.</summary>
     public static string? Describe(SimRunOptions options) => options.Features.IsEmpty ? null

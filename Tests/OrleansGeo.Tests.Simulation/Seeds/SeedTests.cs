@@ -49,6 +49,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("upserts", 1, 40),
         ("calls", 1, 40),
         ("tenants", 1, 40),
+        ("erasure", 1, 10),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];

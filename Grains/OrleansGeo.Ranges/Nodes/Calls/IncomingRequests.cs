@@ -76,6 +76,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             Reply(caller, node.QuorumRecoveries.ReadLeftBehind(left));
         }
+        else if (operation is RangeOperation.CheckErased erased)
+        {
+            Reply(caller, node.Erasures.Answer(erased));
+        }
         else if (operation is RangeOperation.LatestTimestamps latest)
         {
             _ = NodeTimestamps.AnswerAsync(node, caller, latest.Parts);

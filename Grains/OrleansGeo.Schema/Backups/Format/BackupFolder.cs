@@ -34,6 +34,33 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         await location.WriteAsync(PathOf(ManifestFile), bytes);
     }
 
+    public async Task WriteErasureAsync(string operation, ErasedKeys keys)
+    {
+        if (await HasHeaderAsync())
+        {
+            await location.WriteAsync(PathOf($"erased-{operation}.json"), BackupJson.Format(keys));
+        }
+    }
+
+    /// <exception cref="BackupTaskException">A file is damaged.</exception>
+    public async Task<ErasedKeys[]> ReadErasuresAsync()
+    {
+        var notes = new List<ErasedKeys>();
+        foreach (var file in (await location.ListSomeAsync(folder, ErasureFile().IsMatch, int.MaxValue)).Order(StringComparer.Ordinal))
+        {
+            try
+            {
+                notes.Add(BackupJson.Parse<ErasedKeys>(await location.ReadAsync(PathOf(file)) ?? throw Missing(PathOf(file))));
+            }
+            catch (CodecException unreadable)
+            {
+                throw new BackupTaskException(TaskProblem.Failed, $"the file {PathOf(file)} cannot be read: {unreadable.Message}");
+            }
+        }
+
+        return [.. notes];
+    }
+
     /// <summary>Reads header and manifest. Damaged files are read twice, because the damage may have happened on their way.</summary>
     public async Task<StoredBackup> ReadAsync()
     {
@@ -195,8 +222,11 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         header.Name, header.Database, header.At, false, [], [.. header.Needs.Select(BackupNames.NameIn)], 0, 0, header.Schedule);
 
     // A write to a folder that was interrupted leaves a file with the ending ".partial".
-    [GeneratedRegex(@"^(backup\.json|manifest\.(json|sha256)|[0-9a-f]{64}\.rows)(\.[0-9a-f]{32}\.partial)?\z")]
+    [GeneratedRegex(@"^(backup\.json|manifest\.(json|sha256)|[0-9a-f]{64}\.rows|erased-[0-9a-f]+\.json)(\.[0-9a-f]{32}\.partial)?\z")]
     private static partial Regex OwnFile();
+
+    [GeneratedRegex(@"^erased-[0-9a-f]+\.json\z")]
+    private static partial Regex ErasureFile();
 
     // The format of sha256sum.
     private static byte[] ChecksumLine(byte[] manifest) =>

@@ -20,6 +20,7 @@ namespace OrleansGeo.Schema.Backups;
 [JsonSerializable(typeof(DeleteState))]
 [JsonSerializable(typeof(RestoreState))]
 [JsonSerializable(typeof(ScheduleRecord))]
+[JsonSerializable(typeof(ErasedKeys))]
 internal sealed partial class BackupJson : JsonSerializerContext
 {
     private const byte Version = 1;

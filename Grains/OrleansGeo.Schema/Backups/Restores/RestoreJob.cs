@@ -1,3 +1,4 @@
+using OrleansGeo.Schema.Erasure;
 using OrleansGeo.Schema.Jobs;
 
 namespace OrleansGeo.Schema.Backups;
@@ -14,10 +15,12 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="SequencesOf">The id of the table whose counters a copy still has to read, or null.</param>
 /// <param name="Schemas">The schemas that the database gets besides those of the tables, or null.</param>
 /// <param name="Functions">The <see cref="IndexedFunctions.HashOf"/> of the new tables when they were planned.</param>
+/// <param name="Erasures">The encoded <see cref="ErasureState"/> of each erasure that must be repeated in the new tables, or null.</param>
+/// <param name="Erased">The number of these whose rows are deleted.</param>
 internal sealed record RestoreState(
     HlcTimestamp At, ImmutableArray<string> Tables, ImmutableArray<RestoredPart> Parts, string? Location = null,
     string? Folder = null, long? NewDatabase = null, long[]? Originals = null, SavedSequence[]? Sequences = null,
-    long? SequencesOf = null, string[]? Schemas = null, string? Functions = null);
+    long? SequencesOf = null, string[]? Schemas = null, string? Functions = null, byte[][]? Erasures = null, int? Erased = null);
 
 /// <summary>Work on one partition of a new table: rows from files, rows from another partition, or else index entries.</summary>
 /// <param name="Table">The position of the table.</param>
@@ -40,13 +43,15 @@ internal sealed record RestoredPart(
 /// late overwrites neither a later pass, nor what users write afterwards.
 /// </para>
 /// </summary>
-internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender tasks, SchemaFences fences) : IOperationJob
+internal sealed class RestoreJob(string kind, GatewayServices core, RowServices rows, TaskSender tasks, SchemaFences fences) : IOperationJob
 {
     public const string Restore = "restore";
     public const string Copy = "copy-table";
 
     /// <summary>Test builds only: ranges accept the writes of earlier passes, so a task that runs late overwrites newer rows.</summary>
     public const string BugWritesLate = "backups.writes-late";
+
+    private readonly ErasureRuns _erasures = new(core);
 
     public string Kind => kind;
 
@@ -87,9 +92,17 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             return await RunPassAsync(job, state, database.Spec, tables);
         }
 
+        if (state.Erasures?.ElementAtOrDefault(state.Erased ?? 0) is { } erasure)
+        {
+            // No client may see the rows. An operation of its own removes their versions afterwards.
+            return await _erasures.StepAsync(
+                operation, () => ErasureRun.BeginDeletion(core, rows, operation, ErasureState.Decode(erasure)),
+                (deleted, _) => BackupSteps.After(deleted, state with { Erased = (state.Erased ?? 0) + 1 }));
+        }
+
         if (state is { Sequences: null, SequencesOf: null })
         {
-            return await PublishAsync(scope, job, state, database, tables);
+            return await PublishAsync(scope, operation, state, database, tables);
         }
 
         return await RestoreSequencesAsync(scope, job, state, [.. tables.Select(static table => table.Info)]);
@@ -170,8 +183,9 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
     }
 
     private async Task<JobStep> PublishAsync(
-        RequestState scope, JobState job, RestoreState state, DatabaseRecord database, TableRecord[] tables)
+        RequestState scope, OperationRecord operation, RestoreState state, DatabaseRecord database, TableRecord[] tables)
     {
+        var job = operation.Job!;
         if (state.Tables.FirstOrDefault(name => core.View.FindTable(new(database.Spec.Name, name)) is not null) is { } taken)
         {
             var waits = $"another table was named {taken} in the meantime: drop or rename it, or cancel this operation";
@@ -227,6 +241,11 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         // A draft that holds a needed record may drop it.
         return plan.Writes.Skip(writes.Length).Any(static write => ForeignKeyRecords.TableOf(write)!.Hold is not null)
             ? new(job) { IsWaiting = true }
-            : new(job) { IsLast = true, Writes = plan.Writes };
+            : new(job) { IsLast = true, Writes = plan.Writes.AddRange(BeginErasures(operation, state)) };
     }
+
+    private IEnumerable<KeyWrite> BeginErasures(OperationRecord restore, RestoreState state) =>
+        (state.Erasures ?? []).Select((erasure, i) => ErasureRules.Begin(
+            OperationRecords.NewId(core, restore.Database, $"{restore.Id} erasure {i}"), restore.Database, table: null,
+            ErasureState.Decode(erasure), core.Host.Clock));
 }

@@ -59,7 +59,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
         }
 
-        error ??= uses.Check(plan.Records);
+        error ??= uses.Check(plan.Records) ?? await AddErasuresAsync(scope, plan, spec.Backup.Location, manifest);
 
         var what = $"restore the backup {spec.Backup.Location}/{spec.Backup.Name} into {spec.Database}";
         return error is null
@@ -124,6 +124,14 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var planned = plan.Finish(RestoreJob.Copy, $"copy {name.Table} as of {schema.At} to {copy.Name}", schema.At);
         return (planned with { Table = name.Table, Job = planned.Job with { AsOf = schema.At } }, null);
+    }
+
+    private async Task<GeoError?> AddErasuresAsync(RequestState scope, Plan plan, string location, BackupManifest manifest)
+    {
+        var (notes, unread) = await catalog.ReadErasuresAsync(scope, location, manifest.Backup.Folder);
+        var (states, refusal) = RestoredErasures.Plan(notes, manifest, plan.Records);
+        plan.Erasures.AddRange(states);
+        return unread ?? refusal;
     }
 
     // Under its own name a table is for use, so it must not lose an index. Under another name it is a copy.
@@ -269,6 +277,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public List<SavedSequence> Sequences { get; } = [];
 
+        public List<byte[]> Erasures { get; } = [];
+
         public LeftOutParts LeftOut { get; } = new();
 
         public long? SequencesOf { get; init; }
@@ -283,7 +293,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             var (tables, lostKeys) = RestoredForeignKeys.Link(RestoredSequences.Link(Uses.Link(Records), IsSameDatabase), Regions);
             var state = new RestoreState(
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
-                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas, Uses.HashOfFunctions(tables));
+                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf, Schemas, Uses.HashOfFunctions(tables),
+                Erasures.Count == 0 ? null : [.. Erasures]);
             var owner = CatalogChanges.Touch(Database);
             var records = tables.Select(static table => new KeyWrite(
                 WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));

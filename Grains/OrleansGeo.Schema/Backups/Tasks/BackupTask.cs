@@ -12,6 +12,8 @@ namespace OrleansGeo.Schema.Backups;
 [JsonDerivedType(typeof(CheckHeader), "check-header")]
 [JsonDerivedType(typeof(CheckParts), "check-parts")]
 [JsonDerivedType(typeof(WriteManifest), "write-manifest")]
+[JsonDerivedType(typeof(WriteErasure), "write-erasure")]
+[JsonDerivedType(typeof(ReadErasures), "read-erasures")]
 [JsonDerivedType(typeof(Delete), "delete")]
 [JsonDerivedType(typeof(Export), "export")]
 [JsonDerivedType(typeof(Verify), "verify")]
@@ -47,6 +49,12 @@ internal abstract record BackupTask
     public sealed record CheckParts(ImmutableArray<BackupPart> Parts) : BackupTask;
 
     public sealed record WriteManifest(BackupManifest Manifest) : BackupTask;
+
+    /// <summary>Adds the keys of an erasure to a backup, unless that was deleted.</summary>
+    public sealed record WriteErasure(string Folder, string Operation, ErasedKeys Keys) : BackupTask;
+
+    /// <summary>Reads the keys of all erasures since a backup.</summary>
+    public sealed record ReadErasures(string Folder) : BackupTask;
 
     /// <summary>Deletes the manifest in a folder, or all its files.</summary>
     public sealed record Delete(string Folder, bool IsManifestOnly) : BackupTask;
@@ -122,6 +130,9 @@ internal sealed record TaskResult(PartProgress Progress, TaskProblem Problem = T
 {
     /// <summary>The result of <see cref="BackupTask.Find"/>.</summary>
     public ImmutableArray<StoredBackup> Backups { get; init; } = [];
+
+    /// <summary>The result of <see cref="BackupTask.ReadErasures"/>.</summary>
+    public ErasedKeys[]? Erasures { get; init; }
 
     /// <summary>True if the task is delayed only because it still runs. The same node gives its result to a repetition.</summary>
     public bool IsRunning { get; init; }

@@ -76,6 +76,11 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, Ca
                 found = await FindAsync(new(location!, core.Host.Time), find.Name);
             }
 
+            if (task is BackupTask.ReadErasures read)
+            {
+                return new(run.Progress) { Erasures = await new BackupFolder(location!, read.Folder).ReadErasuresAsync() };
+            }
+
             await ExecuteAsync(run, task, location!);
             return new(run.Progress) { Backups = found };
         }
@@ -102,6 +107,7 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, Ca
         BackupTask.CheckParts check => CheckAsync(location, check.Parts),
         BackupTask.WriteManifest write =>
             OpenAsync(location, write.Manifest.Backup.Folder, folder => folder.WriteManifestAsync(write.Manifest)),
+        BackupTask.WriteErasure write => new BackupFolder(location, write.Folder).WriteErasureAsync(write.Operation, write.Keys),
         BackupTask.Delete delete => DeleteAsync(run, new(location, delete.Folder), delete.IsManifestOnly),
         BackupTask.Export export => OpenAsync(location, export.Folder, folder => _export.RunAsync(run, folder, export)),
         BackupTask.Verify verify => PartRestore.VerifyAsync(run, new(location, verify.Folder)),

@@ -22,7 +22,8 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     private const int FactCharsMax = 2_000;
     private const int NamingParametersMax = 16;
     private const string BlockFact = "runsAsBlock";
-    private const string WithheldDetail = "the request has failed before; its message is not kept, because rows must stay in their regions";
+    private const string WithheldDetail =
+        "the request has failed before; its message is not kept, because rows must stay in their regions, or were erased";
 
     private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
 
@@ -68,6 +69,14 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             && s_format.Encode(outcome, fields) is { Length: <= RequestName.AnswerBytesMax } bytes
             ? [.. bytes]
             : [.. s_format.Encode(outcome with { Results = null, Error = null })];
+    }
+
+    /// <summary>Returns a recorded outcome without its rows, and without the message of its error.</summary>
+    public static ImmutableArray<byte> WithoutValues(ImmutableArray<byte> answer)
+    {
+        var outcome = Decode(answer);
+        var hasRows = outcome.Results?.Items.Any(static result => !result.Rows.IsEmpty || !result.Warnings.IsEmpty) == true;
+        return hasRows || outcome.Error is not null ? Encode(outcome, resultBytes: 1, mayShowRows: false) : answer;
     }
 
     public static SqlOutcome Decode(ImmutableArray<byte> answer) => s_format.Decode(answer.AsSpan());

@@ -1,0 +1,271 @@
+using OrleansGeo.Ranges;
+using OrleansGeo.Schema.Backups;
+using OrleansGeo.Schema.Erasure;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Sql;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+using static OrleansGeo.Tests.Simulation.Tenants.OperatedTenants;
+using static OrleansGeo.Tests.Simulation.Tenants.TenantStory;
+
+namespace OrleansGeo.Tests.Simulation.Tenants;
+
+/// <summary>Tests that an erasure leaves no value of its rows on any node, and changes nothing else.</summary>
+public sealed class ErasureTests
+{
+    private const string OnDisk = "has an erased value";
+
+    private readonly OperatedTenants _story = new();
+
+    private ScenarioHost Host => _story.Host;
+
+    [Fact]
+    [ShowsPlantedBug(ErasureSearch.BugMissesDeleted, OnDisk)]
+    [ShowsPlantedBug(HistoryRemoval.BugKeepsEntries, OnDisk)]
+    [ShowsPlantedBug(HistoryRemoval.BugKeepsRequests, OnDisk)]
+    [ShowsPlantedBug(NodeErasures.BugKeepsLog, OnDisk)]
+    public void No_node_keeps_a_value_and_the_other_tenant_keeps_its_history()
+    {
+        var before = _story.Now();
+        var other = _story.Dump(Other);
+        _story.Run("CREATE INDEX by_body ON notes (body)");
+        _story.Run("UPDATE users SET email = 'new@' || email, name = name || '!'; DELETE FROM notes WHERE author IN (11, 21)");
+        _story.Run($"DELETE FROM users WHERE id IN (11, 21); UPDATE tenants SET region = 'us-west1' WHERE id = '{First}'");
+        _story.Run("DROP INDEX by_body");
+        var keyed = SqlHost.Patient with { IdempotencyKey = "returning" };
+        Ok(Host.Ask(East, store => store.ExecuteSqlAsync(
+            SqlHost.Database, new("UPDATE log SET line = line || '.' RETURNING line", []), ReadBound.Strong, keyed, default)));
+        var put = new RowWrite(WriteKind.Merge, KeyOf(First), [new("name", Datum.FromString(Secret))], Precondition.None);
+        Ok(Host.Ask(East, store => store.WriteRowAsync(Root, put, keyed with { IdempotencyKey = "put" }, default)));
+        var now = _story.Dump(Other);
+        Assert.NotNull(_story.FindOnDisks());
+
+        var done = _story.End(_story.BeginErasure());
+
+        _story.AssertErased();
+        Assert.Equal((4, 0, 0), (done.Examined, done.Erasure!.Backups.Length, done.Erasure.Remains.Length));
+        Assert.Equal((now, other), (_story.Dump(), _story.Dump(at: before)));
+        Assert.Equal("21", _story.Run($"SELECT id FROM users AS OF SYSTEM TIME '{before}' WHERE email = 'b@other'"));
+        Assert.Empty(_story.Backups.Do((store, options) => store.VerifyReplicasAsync(null, null, options, default)).Findings);
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(HistoryRemoval.BugRemovesOthers, "Assert.Equal() Failure")]
+    public void A_unique_value_still_finds_its_earlier_owner_at_that_time()
+    {
+        var before = _story.Now();
+        _story.Run("UPDATE users SET email = 'c@other' WHERE id = 20; UPDATE users SET email = 'a@other' WHERE id = 10");
+        var between = _story.Now();
+
+        _story.End(_story.BeginErasure());
+
+        Assert.Equal("20", _story.Run($"SELECT id FROM users AS OF SYSTEM TIME '{before}' WHERE email = 'a@other'"));
+        Assert.Equal("", _story.Run($"SELECT id FROM users AS OF SYSTEM TIME '{between}' WHERE email = 'a@other'"));
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(ErasureSearch.BugErasesSuccessor, "Assert.Equal() Failure")]
+    public void A_key_that_is_used_again_is_kept_also_when_another_node_takes_over()
+    {
+        var erasure = _story.BeginErasure();
+        _story.AwaitActivity(erasure, "waiting 72 seconds");
+        _story.Run($"INSERT INTO tenants VALUES ('{First}', 'new'); INSERT INTO users VALUES (10, '{First}', 'new', 'new')");
+        var (again, runner) = (_story.Dump("new"), _story.Backups.Runner);
+        Host.Crash([runner]);
+        Host.RunFor(10_000);
+        Host.Restart([runner]);
+
+        _story.End(erasure);
+
+        Assert.Equal(again, _story.Dump(Secret));
+        Assert.All((string[])[$"{First} Ltd", $"a@{First}", $"text {First}", $"began {First}"], _story.AssertErased);
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(ErasureJob.BugSkipsDeadNodes, "Assert.Contains() Failure")]
+    public void It_waits_for_a_node_that_is_down()
+    {
+        var node = ScenarioHost.NodesOf("europe-west1")[2];
+        Host.Crash([node]);
+        var erasure = _story.BeginErasure();
+        Host.RunFor(150_000);
+        var waits = _story.Backups.Get(erasure).Waits;
+        Assert.Equal("", _story.Dump(Secret));
+        Host.Restart([node]);
+
+        _story.End(erasure);
+
+        _story.AssertErased();
+        Assert.Contains("it is down", waits, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(NodeErasures.BugIgnoresSeal, OnDisk)]
+    public void It_waits_for_a_replica_that_is_behind()
+    {
+        var erasure = _story.BeginErasure();
+        _story.AwaitActivity(erasure, "waiting 72 seconds");
+        var range = Host.NodeOf(new(Europe)).System.RangesByStart.Values.First(one => one.PartitionId > 0
+            && Host.NodeOf(new(Europe)).System.TableOf(one.PartitionId)!.Info is { Spec.Name: "log" } log
+            && log.HomeOf(one.PartitionId) == "europe-west1");
+        var behind = range.Configuration.NonVoters[0];
+        var receiver = default(NodeId);
+        Host.Cluster.Net.Observer += envelope => receiver = envelope.To;
+        Host.Cluster.Net.Delays = message => receiver == behind && (message as Consensus.Message)?.Range == range.Id ? 900_000_000 : 0;
+        Host.RunFor(100_000);
+        if (_story.Backups.Get(erasure).Ended is not null)
+        {
+            _story.AssertErased();
+        }
+
+        Host.Cluster.Net.Delays = null;
+
+        _story.End(erasure);
+
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(RangeErasure.BugHidesGap, "Assert.Equal() Failure")]
+    [ShowsPlantedBug(ErasureRun.BugSkipsWait, "timestamp-too-old")]
+    public void A_feed_gets_the_deletions_or_learns_that_it_has_missed_them()
+    {
+        var start = new ChangeStart.After(Ok(ReadFeed(ChangeStart.Now)).Cursor);
+        var erasure = _story.BeginErasure();
+        Host.RunFor(30_000);
+        var page = Ok(ReadFeed(start));
+        Assert.Equal([ChangeKind.Delete, ChangeKind.Delete], page.Changes.Select(static change => change.Kind));
+
+        _story.End(erasure);
+
+        Assert.Equal("timestamp-too-old", ReadFeed(start).Error?.Code);
+        Ok(ReadFeed(new ChangeStart.After(page.Cursor)));
+
+        GeoResult<ChangePage> ReadFeed(ChangeStart from) =>
+            Host.Ask(Europe, store => store.ReadChangesAsync(new(SqlHost.Database, "users", from), SqlHost.Patient, default));
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(BackupErasures.BugMarksNothing, "Assert.Equal() Failure")]
+    public void It_names_the_backups_and_a_restore_erases_the_rows_again()
+    {
+        _story.Backups.BackUp(BackupStory.Spec("before"));
+        var other = _story.Dump(Other);
+
+        var done = _story.End(_story.BeginErasure());
+        Assert.Equal([("main", "before")], done.Erasure!.Backups.Select(static backup => (backup.Location, backup.Name)));
+
+        _story.Backups.BackUp(BackupStory.Spec("after", based: "before"));
+        _story.Backups.End(_story.Backups.BeginRestore("after", "later"));
+        Assert.Equal(other, _story.Dump(database: "later"));
+        _story.AssertErased();
+
+        _story.Backups.End(_story.Backups.BeginRestore("before", "earlier"));
+        Assert.Equal(other, _story.Dump(database: "earlier"));
+        var operations = _story.Backups.Do(static (store, options) => store.ListOperationsAsync(options, default));
+        _story.End(Assert.Single(operations.Items, static one => one is { Kind: "erase", Database: "earlier" }));
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    public void A_single_table_of_a_backup_is_restored_without_the_rows_or_refused()
+    {
+        _story.Backups.BackUp(BackupStory.Spec("before"));
+        _story.End(_story.BeginErasure());
+
+        Assert.Equal("erasure-needs-parent", Restore("notes").Error?.Code);
+        _story.Backups.End(Ok(Restore("users")));
+        Assert.Equal("other", _story.Run("SELECT DISTINCT tenant FROM users_before"));
+
+        GeoResult<OperationInfo> Restore(string table) => _story.Backups.Try((store, options) => store.RestoreBackupAsync(
+            new(new("main", "before"), SqlHost.Database) { Tables = BackupStory.Pairs((table, $"{table}_before")) }, options, default));
+    }
+
+    [Theory]
+    [InlineData("REGIONAL", "")]
+    [InlineData("GLOBAL", "")]
+    [InlineData("REGIONAL", "witness")]
+    [Long]
+    public void A_single_row_of_any_table_is_erased(string locality, string witness)
+    {
+        var table = new TableRef(witness.Length > 0 ? "pair" : SqlHost.Database, "people");
+        if (witness.Length > 0)
+        {
+            Host.CreatePair(table with { Table = "unused" }, "us-west1", "europe-west1");
+        }
+
+        Execute($"CREATE TABLE people (mail text PRIMARY KEY, name text UNIQUE) LOCALITY {locality}");
+        Execute("INSERT INTO people VALUES ('a@PRIVATE', 'PRIVATE one'), ('b@public', 'two')");
+        Execute("UPDATE people SET name = name || '!'");
+
+        _story.End(_story.Backups.Do((store, options) => store.EraseRowsAsync(table, [KeyOf("a@PRIVATE")], options, default)));
+
+        _story.AssertErased("PRIVATE");
+        Assert.Equal("two!", Execute("SELECT name FROM people"));
+
+        string Execute(string sql) =>
+            Host.Ask(East, store => store.ExecuteSqlAsync(table.Database, new(sql, []), ReadBound.Strong, SqlHost.Patient, default)).Text();
+    }
+
+    [Fact]
+    [Long]
+    public void A_large_tenant_in_several_ranges_is_erased_while_it_is_written()
+    {
+        _story.Run($"INSERT INTO notes SELECT 10 + i % 2, 'title ' || i, '{Secret}' FROM generate_series(1, 6000) i");
+        foreach (var range in _story.Backups.Do(static (store, options) => store.ListRangesAsync(NameOf("notes"), options, default)).Items)
+        {
+            _story.Backups.Try((store, options) => store.SplitRangeAsync(range.Id, null, options, default));
+        }
+
+        var erasure = _story.BeginErasure();
+        for (var i = 0; i < 20; i++)
+        {
+            var value = $"'{Secret} {i}'";
+            Host.Query(Europe, $"UPDATE tenants SET name = {value} WHERE id = '{First}'; INSERT INTO notes VALUES (10, {value})");
+            Host.RunFor(200);
+        }
+
+        Assert.InRange(_story.End(erasure).Examined, 6_006, 6_026);
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    public void Rows_that_are_kept_for_an_undo_must_be_purged_first()
+    {
+        _story.Run("ALTER TABLE log ALTER id TYPE text");
+        _story.Run("DROP TABLE notes");
+
+        var refusal = _story.TryErase().Error!;
+
+        Assert.Equal("dropped-table-has-rows", refusal.Code);
+        var names = refusal.Detail.Split(' ', ',').Where(static word => word.Contains('@')).ToArray();
+        Assert.Equal(2, names.Length);
+        Array.ForEach(names, name => _story.Backups.Do((store, options) => store.PurgeTableAsync(NameOf(name), options, default)));
+        _story.End(_story.BeginErasure());
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    public void A_reference_from_outside_fails_it_and_its_record_has_no_value()
+    {
+        _story.Run("CREATE TABLE invoices (id int PRIMARY KEY, payer int CONSTRAINT paid_by REFERENCES users)");
+        _story.Run("INSERT INTO invoices VALUES (1, 10)");
+        var before = _story.Dump();
+
+        var failed = _story.End(_story.BeginErasure(), OperationState.Failed);
+
+        Assert.StartsWith("the constraint paid_by of invoices refuses", failed.Failure, StringComparison.Ordinal);
+        Assert.Equal(before, _story.Dump());
+    }
+}
