@@ -18,10 +18,10 @@ internal sealed class ErasureRun
     private readonly OperationRecord _operation;
     private readonly ErasureState _state;
 
-    private ErasureRun(GatewayServices core, RowServices rows, OperationRecord operation, ErasureState state)
+    private ErasureRun(GatewayServices core, RowServices rows, OperationRecord operation, ErasureState state, HlcTimestamp begun)
     {
         (_calls, _operation, _state) = (new(core, operation), operation, state);
-        _deletion = new(_calls, rows, state, operation.Begun);
+        _deletion = new(_calls, rows, state, begun);
     }
 
     /// <summary>Has the state after the work, or the reason for a failure. With neither, the work must begin again.</summary>
@@ -36,15 +36,15 @@ internal sealed class ErasureRun
     /// <summary>Begins to delete the rows, and then to remove their versions.</summary>
     public static ErasureRun Begin(GatewayServices core, RowServices rows, OperationRecord operation, ErasureState state)
     {
-        var run = new ErasureRun(core, rows, operation, state);
+        var run = new ErasureRun(core, rows, operation, state, operation.Begun);
         run.Result = CatchAsync(run.RemoveAsync);
         return run;
     }
 
-    /// <summary>Begins only to delete the rows.</summary>
+    /// <summary>Begins only to delete the rows, in tables that no client has written yet.</summary>
     public static ErasureRun BeginDeletion(GatewayServices core, RowServices rows, OperationRecord operation, ErasureState state)
     {
-        var run = new ErasureRun(core, rows, operation, state);
+        var run = new ErasureRun(core, rows, operation, state, HlcTimestamp.Max);
         run.Result = CatchAsync(async () => state with { DeletedAt = (await run._deletion.RunAsync()).At });
         return run;
     }

@@ -99,6 +99,7 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
                 }
             }
 
+            found.Threshold = readers.Max(static reader => reader.Threshold);
             Add(found, name, versions);
         }
 
@@ -116,6 +117,12 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
         while (last >= 0 && !IsErased(found, lives, last))
         {
             last--;
+        }
+
+        // The erased row has no versions left, and the followers of a later row with its key must stay.
+        if (last < 0 && lives.Count > 0 && found.Erased.ColumnIds.IsEmpty && _hashes.Contains(state.Keys.HashOf(name)))
+        {
+            found.Until[name] = lives[0].Start;
         }
 
         // A key that has only deletions may be anyone's, and no one needs it.
@@ -162,10 +169,12 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
             return false;
         }
 
-        // The application may use the key again as soon as its row is deleted.
+        // The application may use the key again as soon as its row is deleted. The first versions of a row may have been collected, or, if
+        // it is deleted, removed by an earlier run.
         if (found.Erased.ColumnIds.IsEmpty)
         {
-            return position == 0 || lives[position - 1].End <= begun || PlantedBug.Is(BugErasesSuccessor);
+            return lives[position].Start <= HlcTimestamp.Later(begun, found.Threshold) || (position == 0 && lives[0].HasEnded)
+                || PlantedBug.Is(BugErasesSuccessor);
         }
 
         return !Tables[0].Erased.ColumnIds.IsEmpty || lives[position].End <= Tables[0].Until.GetValueOrDefault(parent, HlcTimestamp.Max);

@@ -85,6 +85,39 @@ public sealed class ErasureTests
         Assert.All((string[])[$"{First} Ltd", $"a@{First}", $"text {First}", $"began {First}"], _story.AssertErased);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Long]
+    public void A_key_that_is_used_again_is_kept_when_the_next_node_finds_no_row_to_delete(bool wasDeletedBefore)
+    {
+        if (wasDeletedBefore)
+        {
+            _story.Run("DELETE FROM notes; DELETE FROM log; DELETE FROM users; DELETE FROM tenants");
+        }
+
+        var erasure = _story.BeginErasure();
+        _story.AwaitActivity(erasure, "waiting 72 seconds");
+        _story.Run($"INSERT INTO tenants VALUES ('{First}', 'new'); INSERT INTO users VALUES (10, '{First}', 'new', 'new')");
+        var (again, runner) = (_story.Dump("new"), _story.Backups.Runner);
+
+        // The first seal comes after the removal of all versions, and before the operation records that.
+        while (!wasDeletedBefore && !Host.Nodes.SelectMany(node => Host.NodeOf(node).Replicas.Values)
+            .Any(static replica => replica.Descriptor?.ErasureSeal > HlcTimestamp.Zero))
+        {
+            Host.RunFor(20);
+        }
+
+        Host.Crash([runner]);
+        Host.RunFor(10_000);
+        Host.Restart([runner]);
+
+        _story.End(erasure);
+
+        Assert.Equal(again, _story.Dump(Secret));
+        Assert.All((string[])[$"{First} Ltd", $"a@{First}", $"text {First}", $"began {First}"], _story.AssertErased);
+    }
+
     [Fact]
     [Long]
     [ShowsPlantedBug(ErasureJob.BugSkipsDeadNodes, "Assert.Contains() Failure")]
