@@ -52,6 +52,23 @@ public sealed class ErasureTests
 
     [Fact]
     [Long]
+    public void A_failed_statement_still_fails_when_it_is_retried_after_an_erasure()
+    {
+        var keyed = SqlHost.Patient with { IdempotencyKey = "failing" };
+        var before = Insert();
+
+        _story.End(_story.BeginErasure());
+
+        var after = Insert();
+        Assert.Equal((before.Kind, before.Code), (after.Kind, after.Code));
+        _story.AssertErased();
+
+        GeoError Insert() => Host.Ask(East, store => store.ExecuteSqlAsync(
+            SqlHost.Database, new($"INSERT INTO tenants VALUES ('{First}')", []), ReadBound.Strong, keyed, default)).Error!;
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(HistoryRemoval.BugRemovesOthers, "Assert.Equal() Failure")]
     public void A_unique_value_still_finds_its_earlier_owner_at_that_time()
     {

@@ -76,7 +76,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     {
         var outcome = Decode(answer);
         var hasRows = outcome.Results?.Items.Any(static result => !result.Rows.IsEmpty || !result.Warnings.IsEmpty) == true;
-        return hasRows || outcome.Error is not null ? Encode(outcome, resultBytes: 1, mayShowRows: false) : answer;
+        return hasRows || outcome.Error is not null ? Encode(outcome, resultBytes: hasRows ? 1 : 0, mayShowRows: false) : answer;
     }
 
     public static SqlOutcome Decode(ImmutableArray<byte> answer) => s_format.Decode(answer.AsSpan());
