@@ -64,13 +64,14 @@ internal closed partial record RangeOperation
 
     /// <summary>Asks whether the replicas of the receiving node have none of the data that an erasure has removed.</summary>
     /// <param name="Database">The database of the erasure.</param>
+    /// <param name="Table">One of its tables. It shows the present name of the database, which a drop or an undo changes.</param>
     /// <param name="PartitionMax">Later partitions have never had the data.</param>
     /// <param name="DeletedAt">A transaction that began later knows none of the rows.</param>
     /// <param name="Seal">The seal of the erasure.</param>
     /// <param name="Purges">True if the node must also remove the data from its logs and files.</param>
     [Encoded(233)]
     public sealed record CheckErased(
-        string Database, long PartitionMax, HlcTimestamp DeletedAt, HlcTimestamp Seal, bool Purges) : RangeOperation;
+        string Database, long Table, long PartitionMax, HlcTimestamp DeletedAt, HlcTimestamp Seal, bool Purges) : RangeOperation;
 }
 
 internal closed partial record RangeOutcome

@@ -78,7 +78,8 @@ internal sealed class NodeErasures(Node node)
         }
 
         var table = node.System.TableOf(range.PartitionId)?.Info;
-        if (range.PartitionId > request.PartitionMax || (table is not null && table.Database != request.Database))
+        var database = node.System.TableOf(request.Table)?.Info.Database ?? request.Database;
+        if (range.PartitionId > request.PartitionMax || (table is not null && table.Database != database))
         {
             return null;
         }

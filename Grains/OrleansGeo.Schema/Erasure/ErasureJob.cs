@@ -91,7 +91,8 @@ internal sealed class ErasureJob(GatewayServices core, RowServices rows, Catalog
     private async Task<JobStep> AskNodesAsync(OperationRecord operation, ErasureState state)
     {
         var purges = state.Stage == ErasureStage.Purging;
-        var check = new RangeOperation.CheckErased(operation.Database, state.PartitionMax, state.DeletedAt, state.Seal, purges);
+        var check = new RangeOperation.CheckErased(
+            operation.Database, state.Tables[0].Id, state.PartitionMax, state.DeletedAt, state.Seal, purges);
 
         // A node that is done is still called, because the others may need the leaders of their ranges.
         var all = await Task.WhenAll(core.View.Nodes.Values.Select(async node =>

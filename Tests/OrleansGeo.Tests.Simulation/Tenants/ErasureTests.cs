@@ -156,6 +156,21 @@ public sealed class ErasureTests
 
     [Fact]
     [Long]
+    public void The_nodes_shorten_their_logs_although_the_database_is_dropped_meanwhile()
+    {
+        var (erasure, node) = (_story.BeginErasure(), ScenarioHost.NodesOf("europe-west1")[2]);
+        Host.Crash([node]);
+        _story.AwaitActivity(erasure, "it is down");
+        _story.Backups.Do(static (store, options) => store.DropDatabaseWithTablesAsync(SqlHost.Database, force: true, options, default));
+        Host.Restart([node]);
+
+        _story.End(erasure);
+
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(NodeErasures.BugIgnoresSeal, OnDisk)]
     public void It_waits_for_a_replica_that_is_behind()
     {
