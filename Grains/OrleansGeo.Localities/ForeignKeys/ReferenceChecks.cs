@@ -11,9 +11,9 @@ internal sealed class ReferenceChecks
     private ReferenceChecks(RequiredParents? parents, TransactionState transaction)
     {
         (_parents, _writes) = (parents, transaction.Writes);
-        _children = transaction.ChildSearches.IsEmpty
-            ? []
-            : AbsentChildren.Merge(transaction.ChildSearches, transaction.Limits.RefreshedSpansMax);
+        _children = transaction.ChildSearches.IsEmpty ? [] : Array.ConvertAll(
+            AbsentChildren.Merge(transaction.ChildSearches, transaction.Limits.RefreshedSpansMax),
+            search => transaction.AroundWrites(search.Spans, static _ => true) is { } spans ? search with { Spans = [.. spans] } : search);
     }
 
     /// <inheritdoc cref="RequiredParents.SeenFrom"/>

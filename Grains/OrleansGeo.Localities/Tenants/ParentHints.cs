@@ -1,8 +1,8 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Remembers the parents that this node has found in other regions, so that it can send the next statements about their followers there.
-/// A wrong hint costs round trips, but changes no result.
+/// Remembers the parents that this node has found in other regions, so that it can send the next statements about them or their followers
+/// there. A wrong hint costs round trips, but changes no result.
 /// </summary>
 internal sealed class ParentHints(GatewayServices core)
 {
@@ -13,12 +13,12 @@ internal sealed class ParentHints(GatewayServices core)
 
     private readonly Dictionary<Key, (Key Place, long NotedAt)> _places = [];
 
-    /// <summary>Notes the stored key at which a parent was found.</summary>
-    public void Note(WantedParent parent, Key place)
+    /// <summary>Notes at which of its stored keys a parent was found.</summary>
+    public void Note(ImmutableArray<Key> places, Key place)
     {
-        if (place == parent.PlaceIn(core.Host.Self.Region))
+        if (IsHere(place))
         {
-            _places.Remove(parent.Places[0]);
+            _places.Remove(places[0]);
             return;
         }
 
@@ -27,30 +27,34 @@ internal sealed class ParentHints(GatewayServices core)
             _places.Clear();
         }
 
-        _places[parent.Places[0]] = (place, core.Host.Time.GetTimestamp());
+        _places[places[0]] = (place, core.Host.Time.GetTimestamp());
     }
 
-    /// <summary>Returns the node that should run a statement about the followers of some parents; null for this one.</summary>
-    public async ValueTask<RequestHome?> FindHomeAsync(RequestState scope, IReadOnlyList<WantedParent> parents)
+    /// <summary>Returns the node that should run a statement about some parents or their followers; null for this one.</summary>
+    /// <param name="scope">The request.</param>
+    /// <param name="parents">The possible stored keys of each parent.</param>
+    public async ValueTask<RequestHome?> FindHomeAsync(RequestState scope, IEnumerable<ImmutableArray<Key>> parents)
     {
-        if (parents.Count == 0 || !parents.All(IsKnown)
-            || core.Homes.OfKeys(parents.Select(parent => _places[parent.Places[0]].Place)) is not { } home)
+        if (_places.Count == 0 || parents.ToList() is not [var first, ..] all || !all.TrueForAll(IsKnown)
+            || core.Homes.OfKeys(all.Select(places => _places[places[0]].Place)) is not { } home)
         {
             return null;
         }
 
         // The parent may have moved to this region, which must then not depend on the other one.
-        if (parents[0].PlaceIn(core.Host.Self.Region) is { } near
-            && (await core.AskAsync(scope, near, new RangeOperation.Get([near], null))).Outcome
-                is RangeOutcome.Found { Values: [{ Value: not null }] })
+        if (first.Where(IsHere).ToList() is [var near] && (await core.AskAsync(scope, near, new RangeOperation.Get([near], null))).Outcome
+            is RangeOutcome.Found { Values: [{ Value: not null }] })
         {
-            Note(parents[0], near);
+            Note(first, near);
             return null;
         }
 
         return home;
     }
 
-    private bool IsKnown(WantedParent parent) => !parent.Places.IsEmpty && _places.TryGetValue(parent.Places[0], out var hint)
+    private bool IsHere(Key place) =>
+        TableKeys.TableOf(place.Span) is var partition && core.View.TableOf(partition)?.Info.HomeOf(partition) == core.Host.Self.Region;
+
+    private bool IsKnown(ImmutableArray<Key> places) => !places.IsEmpty && _places.TryGetValue(places[0], out var hint)
         && core.Host.Time.GetElapsedTime(hint.NotedAt) < s_lifetime;
 }

@@ -106,7 +106,7 @@ internal sealed class TenantReads(GatewayServices core, OpenReads reads, Transac
         var stored = FindStored(parent, found);
         if (stored is { } place)
         {
-            core.ParentHints.Note(parent, place);
+            core.ParentHints.Note(parent.Places, place);
         }
 
         // A running statement may have moved or inserted the parent, and not yet fetched its followers.

@@ -2,6 +2,19 @@ using System.Collections.Frozen;
 
 namespace OrleansGeo.Localities;
 
+/// <summary>The ranges that are asked for the timestamp of a snapshot.</summary>
+internal enum SnapshotReach
+{
+    /// <summary>All ranges of the database.</summary>
+    Whole,
+
+    /// <summary>The same, but only if they are few, and all their leases are in this region.</summary>
+    Cheap,
+
+    /// <summary>Those that are at home in this region.</summary>
+    Nearby,
+}
+
 /// <summary>The ranges of a database, divided by the nodes that probably have their leases.</summary>
 /// <param name="Partitions">The partitions that these ranges cover.</param>
 /// <param name="Calls">The question for each node.</param>
@@ -10,6 +23,9 @@ internal sealed record LeaseMap(FrozenSet<long> Partitions, (NodeId Node, RangeO
 /// <summary>Keeps the <see cref="LeaseMap"/> of each database. A map is a hint: the nodes confirm its leases at each use.</summary>
 internal sealed class LeaseMaps(GatewayServices core)
 {
+    /// <summary>Test builds only: the snapshot of a region is below a commit that another region has moved up.</summary>
+    public const string BugTrustsIntents = "snapshots.trusts-intents";
+
     /// <summary>With more ranges, asking them is not cheap even in this region.</summary>
     public const int CheapRangesMax = 1_000;
 
@@ -17,32 +33,30 @@ internal sealed class LeaseMaps(GatewayServices core)
     private static readonly TimeSpan s_ageMax = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, FrozenSet<long>> _partitions = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string Database, bool MustBeCheap), (LeaseMap? Map, long MadeAt)> _maps = [];
+    private readonly Dictionary<(string Database, SnapshotReach Reach), (LeaseMap? Map, long MadeAt)> _maps = [];
     private object? _tables;
     private object? _ranges;
 
     /// <summary>Returns null if a range is unknown or unavailable, or if the map must be cheap and is not.</summary>
-    /// <param name="database">The database.</param>
-    /// <param name="mustBeCheap">The ranges must be few, and all their leases must be in this region.</param>
-    public LeaseMap? Find(string database, bool mustBeCheap)
+    public LeaseMap? Find(string database, SnapshotReach reach)
     {
         FollowView();
-        if (_maps.TryGetValue((database, mustBeCheap), out var kept) && core.Host.Time.GetElapsedTime(kept.MadeAt) < s_ageMax
-            && (kept.Map is null ? mustBeCheap : AreLive(kept.Map)))
+        if (_maps.TryGetValue((database, reach), out var kept) && core.Host.Time.GetElapsedTime(kept.MadeAt) < s_ageMax
+            && (kept.Map is null ? reach == SnapshotReach.Cheap : AreLive(kept.Map)))
         {
             return kept.Map;
         }
 
-        var map = TryDivide(PartitionsOf(database), mustBeCheap);
-        _maps[(database, mustBeCheap)] = (map, core.Host.Time.GetTimestamp());
+        var map = TryDivide(PartitionsOf(database), reach);
+        _maps[(database, reach)] = (map, core.Host.Time.GetTimestamp());
         return map;
     }
 
     /// <summary>Drops the map of a database, because a lease has moved.</summary>
-    public void Forget(string database, bool mustBeCheap) => _maps.Remove((database, mustBeCheap));
+    public void Forget(string database, SnapshotReach reach) => _maps.Remove((database, reach));
 
     /// <summary>Lets a database have no cheap map for a moment, or until <see cref="Forget"/>.</summary>
-    public void Suspend(string database) => _maps[(database, true)] = (null, core.Host.Time.GetTimestamp());
+    public void Suspend(string database) => _maps[(database, SnapshotReach.Cheap)] = (null, core.Host.Time.GetTimestamp());
 
     public bool IsHere(NodeId node) => core.RegionOf(node) == core.Host.Self.Region;
 
@@ -75,8 +89,10 @@ internal sealed class LeaseMaps(GatewayServices core)
         return partitions;
     }
 
-    private LeaseMap? TryDivide(FrozenSet<long> partitions, bool mustBeCheap)
+    private LeaseMap? TryDivide(FrozenSet<long> all, SnapshotReach reach)
     {
+        var mustBeCheap = reach == SnapshotReach.Cheap;
+        var partitions = reach == SnapshotReach.Nearby ? all.Where(IsAtHome).ToFrozenSet() : all;
         if (mustBeCheap && partitions.Count > CheapRangesMax)
         {
             return null;
@@ -103,8 +119,12 @@ internal sealed class LeaseMaps(GatewayServices core)
             }
         }
 
-        return new(partitions, [.. byNode.Select(static one => (one.Key, new RangeOperation.ConfirmLeases([.. one.Value])))]);
+        var ask = new RangeOperation.ConfirmLeases([]) { SkipsIntents = reach == SnapshotReach.Nearby && !PlantedBug.Is(BugTrustsIntents) };
+        return new(partitions, [.. byNode.Select(one => (one.Key, ask with { Parts = [.. one.Value] }))]);
     }
+
+    private bool IsAtHome(long partition) => core.View.TableOf(partition)!.Info is { Spec.Locality: not TableLocality.Global } table
+        && table.HomeOf(partition) == core.Host.Self.Region;
 
     private NodeId LeaseholderOf(RangeDescriptor range) =>
         core.LeaseholderHint(range.Id) is { IsSome: true } known && core.Host.IsLive(known) ? known : LeaseholderGuess.Of(core, range);

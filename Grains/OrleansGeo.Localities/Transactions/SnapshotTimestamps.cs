@@ -9,7 +9,8 @@ internal readonly record struct SnapshotTimestamp(HlcTimestamp At, IReadOnlySet<
 /// <para>
 /// A transaction commits at the timestamp of one of its intents, and the clock of a leaseholder is above the intents of its range. So the
 /// highest of these clocks is above all acknowledged commits, and no call waits for an intent. That needs every range of the database: a
-/// range with an unresolved intent does not know how far another one has moved the commit.
+/// range with an unresolved intent does not know how far another one has moved the commit. So a snapshot of only one region waits for the
+/// intents there.
 /// </para>
 /// </summary>
 internal sealed class SnapshotTimestamps(GatewayServices core)
@@ -33,28 +34,29 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
     private readonly Dictionary<string, TaskCompletionSource<LeaseMap?>?> _nextRounds = new(StringComparer.Ordinal);
 
     /// <summary>Returns null if a range does not answer in time, or if the timestamp must be cheap and is not.</summary>
-    /// <param name="scope">The request.</param>
-    /// <param name="database">The database.</param>
-    /// <param name="mustBeCheap">Ask only if the ranges are few, and all their leases are in this region.</param>
-    public async ValueTask<SnapshotTimestamp?> TryFindAsync(RequestState scope, string database, bool mustBeCheap)
+    public async ValueTask<SnapshotTimestamp?> TryFindAsync(RequestState scope, string database, SnapshotReach reach)
     {
-        if (_maps.Find(database, mustBeCheap) is not { } map)
+        if (_maps.Find(database, reach) is not { } map)
         {
             return null;
         }
 
         var asked = map;
-        if (mustBeCheap)
+        if (reach == SnapshotReach.Cheap)
         {
             asked = await JoinNextRoundAsync(database);
         }
-        else if (!await TryAskAsync(scope, database, map, mustBeCheap: false))
+        else if (!await TryAskAsync(scope, database, map, reach))
         {
             return null;
         }
 
         return asked is null ? null : new(HlcTimestamp.Later(core.Host.Clock, scope.Whole.Session), asked.Partitions);
     }
+
+    /// <summary>Does the same for the whole database, independently of the request that starts it.</summary>
+    public Task<SnapshotTimestamp?> TryFindBesideAsync(string database) =>
+        TryFindAsync(core.Host.NewRequest(s_waitMax), database, SnapshotReach.Whole).AsTask();
 
     // The answers of a running round may be older than a commit that the caller must see.
     private Task<LeaseMap?> JoinNextRoundAsync(string database)
@@ -74,8 +76,8 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
         while (_nextRounds[database] is { } round)
         {
             _nextRounds[database] = null;
-            var map = _maps.Find(database, mustBeCheap: true);
-            if (map is not null && !await TryAskAsync(core.Host.NewRequest(s_cheapWaitMax), database, map, mustBeCheap: true))
+            var map = _maps.Find(database, SnapshotReach.Cheap);
+            if (map is not null && !await TryAskAsync(core.Host.NewRequest(s_cheapWaitMax), database, map, SnapshotReach.Cheap))
             {
                 map = null;
                 _ = SuspendAsync(database);
@@ -91,21 +93,21 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
     private async Task SuspendAsync(string database)
     {
         _maps.Suspend(database);
-        if (await TryFindAsync(core.Host.NewRequest(s_waitMax), database, mustBeCheap: false) is not null)
+        if (await TryFindBesideAsync(database) is not null)
         {
-            _maps.Forget(database, mustBeCheap: true);
+            _maps.Forget(database, SnapshotReach.Cheap);
         }
     }
 
     // After true, the clock of this node is above all answers.
-    private async Task<bool> TryAskAsync(RequestState scope, string database, LeaseMap map, bool mustBeCheap)
+    private async Task<bool> TryAskAsync(RequestState scope, string database, LeaseMap map, SnapshotReach reach)
     {
         var part = scope.Fork(s_waitMax);
         part.Schema.ForgetTables();
         HlcTimestamp?[] answers = [];
         if (!PlantedBug.Is(BugTrustsClock))
         {
-            answers = await part.InParallelAsync(map.Calls, (fork, call) => AskAsync(fork, database, call.Node, call.Ask, mustBeCheap));
+            answers = await part.InParallelAsync(map.Calls, (fork, call) => AskAsync(fork, database, call.Node, call.Ask, reach));
         }
 
         scope.Join([part]);
@@ -113,7 +115,7 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
     }
 
     private async Task<HlcTimestamp?> AskAsync(
-        RequestState scope, string database, NodeId node, RangeOperation.ConfirmLeases ask, bool mustBeCheap)
+        RequestState scope, string database, NodeId node, RangeOperation.ConfirmLeases ask, SnapshotReach reach)
     {
         var found = await TryConfirmAsync(scope, node, ask);
         if (found is not null && (found.Unanswered.IsEmpty || PlantedBug.Is(BugSkipsMovedLease)))
@@ -121,7 +123,12 @@ internal sealed class SnapshotTimestamps(GatewayServices core)
             return found.Latest;
         }
 
-        _maps.Forget(database, mustBeCheap);
+        var mustBeCheap = reach == SnapshotReach.Cheap;
+        if (!ask.SkipsIntents || found?.Unanswered.All(part => part.Hint == node) != true)
+        {
+            _maps.Forget(database, reach);
+        }
+
         if (found is null)
         {
             if (mustBeCheap)

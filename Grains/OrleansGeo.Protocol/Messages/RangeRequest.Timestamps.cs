@@ -27,7 +27,12 @@ internal closed partial record RangeOperation
     /// like <see cref="LatestTimestamps"/>.
     /// </summary>
     [Encoded(214)]
-    public sealed record ConfirmLeases(ImmutableArray<RangePart> Parts) : RangeOperation;
+    public sealed record ConfirmLeases(ImmutableArray<RangePart> Parts) : RangeOperation
+    {
+        /// <summary>True to leave the parts with intents unanswered too. Their commits may be above the clock of this node.</summary>
+        [Since(4)]
+        public bool SkipsIntents { get; init; }
+    }
 }
 
 internal closed partial record RangeOutcome

@@ -60,6 +60,36 @@ public sealed class FollowingReadTests
     }
 
     [Theory]
+    [InlineData("SELECT id FROM tenants WHERE id = 2")]
+    [InlineData("SELECT id FROM tenants WHERE id = 2 FOR UPDATE")]
+    [InlineData("UPDATE issues SET number = 1 WHERE id = 20")]
+    [Long]
+    public void So_do_the_statements_of_a_transaction_that_begins_with_a_parent(string first)
+    {
+        var session = _story.Sessions.Begin(West, LockStory.Serializable, first);
+        _story.Sessions.Send(session, "COMMIT; BEGIN");
+
+        foreach (var statement in s_ofTenant.Select(static one => one.Statement).Prepend(first).Append("COMMIT"))
+        {
+            Assert.Null(_story.Sessions.Finish(_story.Sessions.Start(session, statement)).Error);
+            Assert.Equal((statement, 1), (statement, session.Session.RoundTrips));
+        }
+    }
+
+    [Theory]
+    [InlineData(LockStory.ReadCommitted)]
+    [InlineData(LockStory.Serializable)]
+    [Long]
+    public void The_commit_of_a_cascade_costs_one_round_trip_with_the_region_goal(string level)
+    {
+        _story.Run(East, "ALTER DATABASE geo SURVIVE REGION FAILURE");
+        _story.Host.RunFor(60_000);
+        var session = _story.Sessions.Begin(Europe, level, "DELETE FROM issues WHERE id = 20");
+
+        Assert.Equal(("", 1), (_story.Sessions.Send(session, "COMMIT"), session.Session.RoundTrips));
+    }
+
+    [Theory]
     [InlineData("us-west1", LockStory.ReadCommitted)]
     [InlineData("us-east1", LockStory.Serializable)]
     [Long]

@@ -26,15 +26,24 @@ internal static class CommitPlans
     /// Returns the spans that the commit has to check. Rows that it has also read on their own and writes are left out, unless they are
     /// many: a conflict on such a row is then found by its write, which gives the next attempt a position in the queue.
     /// </summary>
-    public static ImmutableArray<KeySpan> SpansToCommit(this TransactionState transaction)
+    public static ImmutableArray<KeySpan> SpansToCommit(this TransactionState transaction) =>
+        transaction.AroundWrites(transaction.Reads.Spans.All, transaction.Reads.Rows.ContainsKey)
+        ?? ScannedSpans.Cover(transaction.Reads.Spans.All, transaction.Limits.RefreshedSpansMax);
+
+    /// <summary>
+    /// Returns some spans without some keys that the commit writes; null if that leaves too many pieces. A check of such a key would count
+    /// as a read, and move its write to a later timestamp.
+    /// </summary>
+    public static ImmutableArray<KeySpan>? AroundWrites(
+        this TransactionState transaction, IEnumerable<KeySpan> spans, Func<Key, bool> isLeftOut)
     {
-        var (pieces, countMax) = (new List<KeySpan>(), transaction.Limits.RefreshedSpansMax);
-        foreach (var span in transaction.Reads.Spans.All)
+        var pieces = new List<KeySpan>();
+        foreach (var span in spans)
         {
             var start = span.Start;
             foreach (var (key, row) in transaction.Writes.In(span))
             {
-                if (transaction.Reads.Rows.ContainsKey(key) && transaction.WriteOf(key, row) is not null)
+                if (isLeftOut(key) && transaction.WriteOf(key, row) is not null)
                 {
                     pieces.Add(new(start, key));
                     start = key.Successor;
@@ -45,7 +54,7 @@ internal static class CommitPlans
         }
 
         pieces.RemoveAll(static span => span.IsEmpty);
-        return pieces.Count <= countMax ? [.. pieces] : ScannedSpans.Cover(transaction.Reads.Spans.All, countMax);
+        return pieces.Count <= transaction.Limits.RefreshedSpansMax ? [.. pieces] : null;
     }
 
     // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.

@@ -18,6 +18,13 @@ internal sealed class FirstReads
     /// <summary>The partitions in which all newer versions are ignored, or null; see <see cref="SnapshotTimestamps"/>.</summary>
     public IReadOnlySet<long>? Pinned { get; set; }
 
+    /// <summary>Other partitions, in which the versions above a later timestamp are ignored; or null.</summary>
+    public SnapshotTimestamp? Bound { get; set; }
+
+    /// <summary>The partitions in which it has read without being pinned, each possibly several times.</summary>
+    public IEnumerable<long> Partitions =>
+        _spans.Select(static one => one.Span.Start).Concat(_keys.Keys).Select(static key => TableKeys.TableOf(key.Span));
+
     /// <summary>The number of spans that a read is compared with, one after the other. Reads of single keys add none.</summary>
     public int SpansSearched => _spans.Count;
 
@@ -33,6 +40,11 @@ internal sealed class FirstReads
         if (IsPinnedAt(span.Start) || PlantedBug.Is(BugTrustsClocks))
         {
             return HlcTimestamp.Zero;
+        }
+
+        if (Bound is { } bound && bound.Partitions.Contains(TableKeys.TableOf(span.Start.Span)))
+        {
+            return bound.At;
         }
 
         foreach (var (seen, upTo) in _spans)

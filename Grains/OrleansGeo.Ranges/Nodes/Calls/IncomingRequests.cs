@@ -86,7 +86,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         }
         else if (operation is RangeOperation.ConfirmLeases leases)
         {
-            Reply(caller, NodeTimestamps.Confirm(node, leases.Parts));
+            Reply(caller, NodeTimestamps.Confirm(node, leases));
         }
         else if (operation is RangeOperation.LockRows { IsForNode: true } or RangeOperation.UnlockRows or RangeOperation.AdoptLocks
             or RangeOperation.OfferLock)

@@ -4,16 +4,20 @@ namespace OrleansGeo.Ranges;
 internal static class NodeTimestamps
 {
     /// <inheritdoc cref="RangeOperation.ConfirmLeases"/>
-    public static RangeOutcome.TimestampsFound Confirm(Node node, ImmutableArray<RangePart> parts)
+    public static RangeOutcome.TimestampsFound Confirm(Node node, RangeOperation.ConfirmLeases ask)
     {
         var lacking = ImmutableArray.CreateBuilder<UnansweredPart>();
-        foreach (var (position, part) in parts.Index())
+        foreach (var (position, part) in ask.Parts.Index())
         {
             var replica = node.Replicas.GetValueOrDefault(part.Range);
             if (replica is not { Stopped: false, MergeState.IsFrozen: false, Descriptor: { } range }
                 || !range.Span.Contains(part.Span) || !replica.MayServe())
             {
                 lacking.Add(new(position, replica?.Core.Leader ?? NodeId.None));
+            }
+            else if (ask.SkipsIntents && replica.Data.Intents.Count > 0)
+            {
+                lacking.Add(new(position, node.Id));
             }
         }
 

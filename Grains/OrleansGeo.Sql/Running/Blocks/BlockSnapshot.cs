@@ -11,6 +11,10 @@ namespace OrleansGeo.Sql.Running;
 /// Under snapshot isolation, queries read in a second transaction that is pinned and never commits. The transaction of the block locks and
 /// writes as at READ COMMITTED, and <see cref="SnapshotReads"/> lets the first updater win. See docs/adr/0058.
 /// </para>
+/// <para>
+/// A block that begins with the rows of tenants is pinned only in its own region, and does not wait for the timestamp of the whole
+/// database. It moves up to that one when it needs it.
+/// </para>
 /// </summary>
 internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
 {
@@ -23,12 +27,23 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <summary>Test builds only: a table is read at the snapshot although it was changed since.</summary>
     public const string BugPinsChangedTable = "snapshots.pins-changed-table";
 
+    /// <summary>Test builds only: a block that has asked only its own region is pinned in all.</summary>
+    public const string BugPinsOtherRegions = "snapshots.pins-other-regions";
+
+    /// <summary>Test builds only: a block that has asked only its own region never uses the answers of the others.</summary>
+    public const string BugStaysNearby = "snapshots.stays-nearby";
+
     // One restart is usual after a wait for a lock, and must not cost a call to other regions.
     private const int RestartsBeforePin = 2;
 
     private SnapshotTimestamp? _timestamp;
     private HashSet<long>? _pinned;
     private bool _isTaken;
+
+    // The timestamp of the whole database, while the block has only that of its region.
+    private Task<SnapshotTimestamp?>? _whole;
+    private bool _hasTriedWhole;
+    private bool _hasShownRows;
     private bool _isOfStatement;
     private int _restarts;
 
@@ -48,6 +63,8 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     public long Bytes => Queries is null ? 0 : Queries.Bytes - Queries.Writes.HeapBytes;
 
     private OpenReads Reads => sql.Drafts.Reads;
+
+    private TransactionState Reader => Queries ?? block.State;
 
     private bool IsDue => Queries is null
         ? !_isTaken && block is { State.ReadAt: null, IsReadCommitted: false, HasTriedToChange: false, Draft: null }
@@ -75,7 +92,14 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         // No other transaction changes a temporary table, so a block that has no fixed snapshot asks no leaseholder for one.
         if (plan.ReadsRows && IsDue && (isReadOnly || Queries is not null || !IsOnlyTemporary(plan)))
         {
-            await TakeAsync(scope, isReadOnly);
+            await TakeAsync(scope, isReadOnly, IsOfTenants(plan));
+        }
+
+        if (_restarts > 0 && _whole is not null && !_hasTriedWhole && !PlantedBug.Is(BugStaysNearby))
+        {
+            Queries?.Reads.Statement?.ForgetAll();
+            (_hasTriedWhole, HasConflict) = (true, false);
+            await TryReachWholeAsync(scope);
         }
 
         if (_restarts >= RestartsBeforePin && !_isTaken && !_isOfStatement && Queries is null && block.IsReadCommitted)
@@ -89,6 +113,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         }
 
         _pinned?.UnionWith(PinnableOf(sql.Core.View, plan.Tables, _timestamp!.Value));
+        if (_hasTriedWhole && _whole is not null && await _whole is { } whole)
+        {
+            Reader.FirstReads.Bound = whole with { Partitions = PinnableOf(sql.Core.View, plan.Tables, whole).ToHashSet() };
+        }
+
         if (Queries is not null)
         {
             await BeginQueriesAsync(scope, plan, Queries);
@@ -109,14 +138,14 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
             await TakeAsync(scope, isReadOnly);
         }
 
-        if (_pinned is null)
+        if (_pinned is null || (_whole is not null && !await TryReachWholeAsync(scope)))
         {
             throw new StoreFailedException(SqlErrors.SerializationFailure(
                 "the transaction has no snapshot, because a leaseholder did not answer or it became READ ONLY after a query", facts: null));
         }
 
         IsExported = true;
-        return (Queries ?? block.State).ReadAt;
+        return Reader.ReadAt;
     }
 
     /// <summary>
@@ -136,7 +165,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         }
 
         // ON CONFLICT needs every unique index.
-        var at = (Queries ?? block.State).ReadAt;
+        var at = Reader.ReadAt;
         var younger = plan.Tables.SelectMany(static table => table.Spec.Indexes.Zip(table.IndexStates))
             .Where(index => index.Second.ReadableFrom > at).ToList();
         return younger.Count == 0 || (plan.FirstWritten is not null && younger.Exists(static index => index.First.Unique)) ? null : at;
@@ -145,14 +174,13 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <summary>Returns the timestamp of a pinned block for a <see cref="ReadBeforeLoad"/>, and keeps it from moving; else null.</summary>
     public HlcTimestamp? TryStayBeforeLoad(PartPlan plan)
     {
-        var reader = Queries ?? block.State;
-        if (_pinned is null || _isOfStatement || block is not { HasTriedToChange: false, Draft: null }
-            || reader.ReadAt is not { } at || at >= plan.FilledAt || !ReadBeforeLoad.Fits(sql.Core.View, plan, at))
+        if (_pinned is null || _whole is not null || _isOfStatement || block is not { HasTriedToChange: false, Draft: null }
+            || Reader.ReadAt is not { } at || at >= plan.FilledAt || !ReadBeforeLoad.Fits(sql.Core.View, plan, at))
         {
             return null;
         }
 
-        reader.Reads.HasUnlisted = true;
+        Reader.Reads.HasUnlisted = true;
         return at;
     }
 
@@ -203,6 +231,13 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <exception cref="StoreFailedException">The block has met a conflict.</exception>
     public async ValueTask EndRunAsync(RequestState scope)
     {
+        // The first statement has waited for other regions anyway, and it can still run again.
+        if (_whole is not null && !_hasShownRows && !_hasTriedWhole && Reader.FirstReads.Partitions.Any(IsOfOtherRegion)
+            && !PlantedBug.Is(BugStaysNearby) && !await TryReachWholeAsync(scope) && await _whole is not null)
+        {
+            throw new StoreFailedException(OpenTransactionErrors.Conflict("the rows of the first statement have changed"));
+        }
+
         if (Queries?.ReadAt is { } seen && seen > (block.State.ReadAt ?? HlcTimestamp.Zero))
         {
             SqlErrors.ThrowIf(await Reads.MoveTimestampAsync(scope, block.State, seen));
@@ -213,7 +248,7 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     public void EndStatement()
     {
         Queries?.Reads.Statement = null;
-        (HasConflict, _restarts) = (false, 0);
+        (HasConflict, _restarts, _hasShownRows) = (false, 0, _isTaken);
         if (_isOfStatement)
         {
             (block.State.FirstReads.Pinned, _pinned, _timestamp, _isOfStatement) = (null, null, null, false);
@@ -223,6 +258,11 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
     /// <summary>Pins a block that could not move up. Returns false if it must fail instead.</summary>
     public bool TryStay()
     {
+        if (_whole is not null && Queries is null && !PlantedBug.Is(BugStaysNearby))
+        {
+            return !_hasTriedWhole;
+        }
+
         if (_timestamp is null || _pinned is not null || block is not { HasTriedToChange: false, Draft: null }
             || PlantedBug.Is(BugNeverStays))
         {
@@ -233,24 +273,58 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         return true;
     }
 
+    private static bool IsOfTenants(PartPlan plan) =>
+        plan.Tables.Where(static table => table.Spec.Locality is not TableLocality.Global).ToList() is [_, ..] tables
+        && tables.TrueForAll(static table => RowLayout.Of(table).References.IsOfTenants);
+
     private static bool IsOnlyTemporary(PartPlan plan) =>
         !plan.Tables.IsEmpty && plan.Tables.All(static table => TemporaryTables.HasId(table.Id));
 
     // A block that may still write at SERIALIZABLE pays no round trip between regions for its snapshot.
-    private async Task TakeAsync(RequestState scope, bool isReadOnly)
+    private async Task TakeAsync(RequestState scope, bool isReadOnly, bool isOfTenants = false)
     {
-        var (isPinned, reader) = (isReadOnly || Queries is not null, Queries ?? block.State);
-        (_isTaken, _timestamp) = (true, await sql.Snapshots.TryFindAsync(scope, block.Database, mustBeCheap: !isPinned));
-        reader.ReadAt = _timestamp?.At;
-        reader.FirstReads.Pinned = _pinned = isPinned && _timestamp is not null ? [] : null;
+        var isPinned = isReadOnly || Queries is not null;
+        var reach = !isPinned ? SnapshotReach.Cheap : isOfTenants ? SnapshotReach.Nearby : SnapshotReach.Whole;
+        var whole = reach == SnapshotReach.Nearby ? sql.Snapshots.TryFindBesideAsync(block.Database) : null;
+        (_isTaken, _timestamp) = (true, await sql.Snapshots.TryFindAsync(scope, block.Database, reach));
+        if (whole is not null && _timestamp is { } near && PlantedBug.Is(BugPinsOtherRegions))
+        {
+            _timestamp = await whole is { } all ? all with { At = near.At } : null;
+        }
+
+        (Reader.ReadAt, _whole) = (_timestamp?.At, _timestamp is null ? null : whole);
+        Reader.FirstReads.Pinned = _pinned = isPinned && _timestamp is not null ? [] : null;
         Queries?.ReadAt = HlcTimestamp.Later(
             Queries.ReadAt ?? HlcTimestamp.Later(sql.Core.Host.Clock, scope.Whole.Session), block.Draft?.SettledAt ?? HlcTimestamp.Zero);
     }
 
+    // Fails if another region has not answered, or if one of the reads has changed before the last answer.
+    private async Task<bool> TryReachWholeAsync(RequestState scope)
+    {
+        if (await _whole! is not { } whole)
+        {
+            return false;
+        }
+
+        scope.Schema.UseTablesOf(Reader);
+        if (whole.At > Reader.ReadAt && await Reads.MoveTimestampAsync(scope, Reader, whole.At) is { } error)
+        {
+            SqlErrors.ThrowIf(TransactionAccess.IsConflict(error) ? null : error);
+            return false;
+        }
+
+        (_timestamp, _whole, Reader.FirstReads.Bound) = (whole, null, null);
+        return true;
+    }
+
+    private bool IsOfOtherRegion(long partition) =>
+        sql.Core.View.TableOf(partition)?.Info is { Spec.Locality: not TableLocality.Global } table
+        && table.HomeOf(partition) != sql.Core.Host.Self.Region;
+
     private async Task TakeForStatementAsync(RequestState scope)
     {
         _isOfStatement = true;
-        if (await sql.Snapshots.TryFindAsync(scope, block.Database, mustBeCheap: false) is { } timestamp)
+        if (await sql.Snapshots.TryFindAsync(scope, block.Database, SnapshotReach.Whole) is { } timestamp)
         {
             scope.Schema.UseTablesOf(block.State);
             var at = HlcTimestamp.Later(timestamp.At, block.State.ReadAt ?? HlcTimestamp.Zero);

@@ -19,13 +19,13 @@ internal sealed class FollowedParents(GatewayServices core, RowServices rows, Re
             ?? throw new StoreFailedException(GatewayServices.Outdated);
         var ofRows = await core.RunAsync(keys.Count > KeySteps.RowsOnThreadMax, () => keys.ConvertAll(one => WantedParent.Of(key, one)));
         List<WantedParent> parents = [.. ofRows.OfType<WantedParent>().DistinctBy(static parent => parent.Places.FirstOrDefault())];
-        await LeaveIfElsewhereAsync(parents);
+        await LeaveIfElsewhereAsync(parents.Select(static parent => parent.Places));
         Check((await new ParentReads(core, new(core, rows.TransactionReads)).LocateAsync(scope, transaction, parents))?.Whole);
         foreach (var parent in parents)
         {
             if (ParentReads.PlaceOf(transaction, parent) is { } place)
             {
-                core.ParentHints.Note(parent, place);
+                core.ParentHints.Note(parent.Places, place);
             }
         }
 
@@ -41,15 +41,28 @@ internal sealed class FollowedParents(GatewayServices core, RowServices rows, Re
         }
 
         WantedParent[] parents = [.. named.Values.Select(one => WantedParent.Of(key, one)!)];
-        await LeaveIfElsewhereAsync(parents);
+        await LeaveIfElsewhereAsync(parents.Select(static parent => parent.Places));
         var (region, error) = await new TenantReads(core, new(core, rows.TransactionReads), transaction).FindRegionAsync(scope, parents);
         Check(error);
         return region;
     }
 
+    /// <summary>Reads rows that have followers, and remembers where they are.</summary>
+    public async Task<FoundValue?[]> FindAsync(RowLocations?[] sought, Func<ValueTask<FoundValue?[]>> find)
+    {
+        await LeaveIfElsewhereAsync(sought.OfType<RowLocations>().Select(static row => row.Places));
+        var found = await find();
+        foreach (var (row, stored) in sought.Zip(found).Where(static one => one.Second is not null))
+        {
+            core.ParentHints.Note(row!.Places, stored!.Key);
+        }
+
+        return found;
+    }
+
     private static void Check(GeoError? error) => SqlErrors.ThrowIf(error is null ? null : RowErrors.OfRefusal(error));
 
-    private async ValueTask LeaveIfElsewhereAsync(IReadOnlyList<WantedParent> parents)
+    private async ValueTask LeaveIfElsewhereAsync(IEnumerable<ImmutableArray<Key>> parents)
     {
         if (MayLeave && await core.ParentHints.FindHomeAsync(scope, parents) is { } home)
         {

@@ -107,7 +107,7 @@ internal sealed class WriteAttempts(PartRun run)
 
         if (round == RoundsWithoutLocks + 1 && Snapshots is not null && ForgetsQueries)
         {
-            _snapshot = await Snapshots.TryFindAsync(run.Scope, run.Request.Whole.Database, mustBeCheap: false);
+            _snapshot = await Snapshots.TryFindAsync(run.Scope, run.Request.Whole.Database, SnapshotReach.Whole);
         }
 
         var takesLocks = run.Prepared.Plan is { LocksRows: true } or { LocksFirst: true } or { Routines.Writes: true }
