@@ -171,9 +171,12 @@ internal sealed class Sequences(GatewayServices core)
             var counter = callers.MaxBy(static caller => caller.Counter.Table.SchemaVersion)!.Counter;
             var scope = core.Host.NewRequest(callers.Max(static caller => caller.Scope.Remaining));
             scope.AddTable(counter.Table);
-            var missing = callers.Sum(static caller => caller.Count) - supply.Values.Count;
+            var wanted = callers.Sum(static caller => caller.Count);
+
+            // The reserve comes with the same write, because the counter may be lost before a later one.
+            var missing = wanted <= supply.Values.Count ? 0 : wanted - supply.Values.Count + supply.ReserveAfter(wanted);
             var mustStayHere = Array.Exists(callers, static caller => caller.MustStayHere);
-            error = await RefillAsync(scope, supply, counter, Math.Max(0, missing), mustStayHere);
+            error = await RefillAsync(scope, supply, counter, missing, mustStayHere);
             foreach (var caller in callers)
             {
                 caller.Answer.SetResult(supply.Values.Count >= caller.Count
@@ -340,9 +343,12 @@ internal sealed class Sequences(GatewayServices core)
         public bool HasReachedEnd { get; set; }
 
         /// <summary>The values that it wants to have for a time without the counter.</summary>
-        public int Reserve => Math.Max(counter.Block * 2 / 3, (int)Math.Min(ReservePerUse * _used, _reserveMax));
+        public int Reserve => Math.Max(counter.Block * 2 / 3, ReserveAfter(0));
 
         public bool RunsLow => counter.IsTakenAhead && !HasReachedEnd && 4 * Values.Count < 3 * Reserve;
+
+        /// <summary>Returns the part of the reserve that grows with the use, as it will be after so many further values.</summary>
+        public int ReserveAfter(int count) => counter.IsTakenAhead ? (int)Math.Min(ReservePerUse * (_used + count), _reserveMax) : 0;
 
         public long[] Take(int count)
         {

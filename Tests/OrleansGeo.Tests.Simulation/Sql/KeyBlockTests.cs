@@ -49,7 +49,6 @@ public sealed class KeyBlockTests
         const string Many = "INSERT INTO orders (n) SELECT generate_series(1, 100)";
         Run(East, "SELECT setval('orders_id_seq', 255)");
         Run(Europe, Many);
-        Host.RunFor(5_000);
         Host.Cluster.Net.Model.Partition(WanSide.Nodes([.. ScenarioHost.NodesOf("europe-west1")]), CutDirection.Both);
         Host.RunFor(10_000);
 
