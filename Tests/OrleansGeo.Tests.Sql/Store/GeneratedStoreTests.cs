@@ -12,6 +12,13 @@ public sealed class GeneratedStoreTests(PostgresTranscriptTests.Server server, I
     : IClassFixture<PostgresTranscriptTests.Server>
 {
     private const string Settings = "SET statement_timeout = '5s'; SET synchronous_commit = off";
+    private const string CreateTenants = "CREATE TABLE tenants (id smallint PRIMARY KEY)";
+    private const string InsertTenants = "INSERT INTO tenants SELECT generate_series(-20, 40)";
+
+    private static readonly string[] s_regions = ["us-east1", "us-west1", "europe-west1"];
+
+    // The others have identities. See CreateTable.
+    private static readonly string[] s_followers = ["q", "s"];
 
     public static TheoryData<string> Localities => [.. TableLocalities.All, TableLocalities.Following];
 
@@ -33,20 +40,28 @@ public sealed class GeneratedStoreTests(PostgresTranscriptTests.Server server, I
         });
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Long]
-    public async Task Writes_give_the_results_of_PostgreSQL()
+    public async Task Writes_give_the_results_of_PostgreSQL(bool hasTenants)
     {
-        var script = $"{RandomWrites.Script(isForStore: true)}; {Settings}";
+        var script = $"{RandomWrites.Script(isForStore: true)}; {Settings}"
+            + (hasTenants ? $"; {CreateTenants}; {InsertTenants}; {string.Join("; ", s_followers.Select(ReferToTenants))}" : "");
         await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), script);
         var comparison = new WriteComparison(database.RunAsync);
-        foreach (var seed in TestSeeds.Take(60))
+        foreach (var seed in TestSeeds.Take(hasTenants ? 20 : 60))
         {
             var (random, locality) = (new Prng(seed), TableLocalities.All[(int)(seed % (ulong)TableLocalities.All.Length)]);
             var (store, call, count) = (new SimulatedStore(seed), SqlCall.Plain, 0);
             var tables = RandomWrites.Tables(isForStore: true);
-            Array.ForEach(tables, table => store.Prepare(CreateTable(random, locality, table)));
+            Array.ForEach(tables, table => store.Prepare(CreateTable(random, hasTenants ? TableLocalities.ByRow : locality, table)));
             store.Prepare(RandomWrites.CreateIndexes);
+            if (hasTenants)
+            {
+                AddTenants(store);
+            }
+
             await comparison.CompareAsync(random, (sql, discards) => Task.FromResult(Run(sql, discards)), Describe);
 
             string Describe() => $"{string.Join('\n', store.Setup)}\nGEO_SEED={seed}, {call}";
@@ -58,6 +73,11 @@ public sealed class GeneratedStoreTests(PostgresTranscriptTests.Server server, I
                     Array.ForEach(tables, table => store.Split(table.Name));
                 }
 
+                if (hasTenants && count % 10 == 0)
+                {
+                    store.Prepare($"UPDATE tenants SET region = '{random.Pick(s_regions)}' WHERE id = {random.Below(8)}");
+                }
+
                 // The name of a sequence must be a literal.
                 call = sql.Contains("setval") ? SqlCall.Plain : SqlCall.Draw(random);
                 return discards ? store.Run(call, "BEGIN", sql, "ROLLBACK")[1] : store.Run(call, sql)[0];
@@ -65,6 +85,24 @@ public sealed class GeneratedStoreTests(PostgresTranscriptTests.Server server, I
         }
 
         comparison.AssertEqual();
+    }
+
+    private static string ReferToTenants(string table) => $"ALTER TABLE {table} ADD FOREIGN KEY (a) REFERENCES tenants";
+
+    private static void AddTenants(SimulatedStore store)
+    {
+        store.Prepare($"{CreateTenants} LOCALITY REGIONAL BY ROW");
+        store.Prepare(InsertTenants);
+        foreach (var (i, region) in s_regions.Index())
+        {
+            store.Prepare($"UPDATE tenants SET region = '{region}' WHERE abs(id) % 3 = {i}");
+        }
+
+        foreach (var table in s_followers)
+        {
+            store.Prepare(ReferToTenants(table));
+            store.Prepare($"ALTER TABLE {table} SET LOCALITY REGIONAL BY ROW FOLLOWS tenants (a)");
+        }
     }
 
     // An insert that is passed on to the region of its row skips the values that it has taken from a sequence.
