@@ -1,4 +1,5 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Protocol;
 using OrleansGeo.Schema.Operations;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Sql;
@@ -32,6 +33,21 @@ public sealed class FollowingDefinitionTests
         Assert.Equal("us-east1", _story.RegionsOf("notes", "tenant IS NULL OR tenant = 3"));
         Assert.EndsWith("LOCALITY REGIONAL BY ROW AS region FOLLOWS tenants (tenant)", _story.Run(East, "SHOW CREATE TABLE notes"));
         Assert.Null(_story.StateOf(East, Follow));
+    }
+
+    [Fact]
+    public void Many_rows_move_in_few_calls_between_regions()
+    {
+        _story.Run(East, """
+            CREATE TABLE notes (id int PRIMARY KEY, tenant int, INDEX (tenant));
+            INSERT INTO notes SELECT i, 2 FROM generate_series(1, 5000) i
+            """);
+        var calls = 0;
+        _story.Host.Cluster.Net.Observer += envelope =>
+            calls += envelope.To.Value >= Europe != envelope.From.Value >= Europe ? envelope.Messages.OfType<RangeRequest>().Count() : 0;
+        _story.Run(East, Follow);
+        Assert.Equal("europe-west1", _story.RegionsOf("notes", "true"));
+        Assert.InRange(calls, 5, 500);
     }
 
     [Fact]

@@ -12,8 +12,8 @@ internal sealed class FollowerGathering(IGeoStore store)
     /// <summary>Test builds only: a table counts as following although its existing rows have not moved.</summary>
     public const string BugMovesNothing = "tenants.gathers-nothing";
 
-    /// <summary>The most rows for one call, so that it ends within a step of a job.</summary>
-    public const int RowsMax = 200;
+    /// <summary>The most rows for one call.</summary>
+    public const int RowsMax = GeoLimits.TransactionStepsMax;
 
     private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(10)) { SkipsTriggers = true };
 
@@ -25,8 +25,16 @@ internal sealed class FollowerGathering(IGeoStore store)
             return (true, null);
         }
 
-        var batch = await store.WriteRowsAsync(
-            new(table.Database, table.Spec.Name), [.. moves.Select(move => move.WriteTo(table))], s_options, CancellationToken.None);
+        // One transaction needs as many round trips as a single row, but one changed row lets it fail.
+        ImmutableArray<RowWrite> writes = [.. moves.Select(move => move.WriteTo(table))];
+        var together = new TransactionRequest(
+            TransactionIsolation.Serializable, [], [], [.. writes.Select(write => new TransactionWrite(table.Spec.Name, write))]);
+        if ((await store.TransactAsync(table.Database, together, s_options, CancellationToken.None)).IsOk)
+        {
+            return (true, null);
+        }
+
+        var batch = await store.WriteRowsAsync(new(table.Database, table.Spec.Name), writes, s_options, CancellationToken.None);
         var errors = (batch.Value?.Items ?? []).Select(static one => one.Error).OfType<GeoError>()
             .Where(static error => error.Code is not ("row-not-found" or ForeignKeyFault.LeavesParentCode)).ToList();
         if (errors.Find(static error => error.Kind is GeoErrorKind.TooLarge or GeoErrorKind.Unprocessable) is { } refusal)
