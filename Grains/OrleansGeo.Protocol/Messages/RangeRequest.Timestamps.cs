@@ -31,7 +31,7 @@ internal closed partial record RangeOperation
     {
         /// <summary>True to leave the parts with intents unanswered too. Their commits may be above the clock of this node.</summary>
         [Since(4)]
-        public bool SkipsIntents { get; init; }
+        internal bool SkipsIntents { get; init; }
     }
 }
 

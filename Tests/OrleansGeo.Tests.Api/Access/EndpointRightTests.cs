@@ -69,8 +69,9 @@ public sealed class EndpointRightTests : IDisposable
             var (path, right) = (PathOf(endpoint), RightOf(endpoint)!);
             var method = Assert.Single(endpoint.Metadata.GetRequiredMetadata<HttpMethodMetadata>().HttpMethods);
 
-            // Deleting by filter begins an operation, which only administrators may do.
-            var isRows = path.Contains("/rows", StringComparison.Ordinal) && !path.EndsWith("/rows:delete", StringComparison.Ordinal);
+            // Deleting by filter and erasing begin an operation, which only administrators may do.
+            var isRows = path.Contains("/rows", StringComparison.Ordinal) && !path.EndsWith("/rows:delete", StringComparison.Ordinal)
+                && !path.EndsWith("/rows:erase", StringComparison.Ordinal);
             var isTransaction = path.Contains("/transactions", StringComparison.Ordinal);
             var isWrite = isRows || path.EndsWith("/sequence:advance", StringComparison.Ordinal)
                 || (isTransaction && path.EndsWith("/write", StringComparison.Ordinal));
@@ -80,7 +81,8 @@ public sealed class EndpointRightTests : IDisposable
             Assert.True(right.Right >= least && right.Right <= most, $"{method} {path} needs {right.Right}");
             var isDropOrUndo = (method, path) is ("DELETE", "/v1/databases/{db}")
                 or (_, "/v1/databases/{db}/undrop" or "/v1/databases/{db}/purge");
-            var isOfDatabase = path.StartsWith("/v1/databases/{db}", StringComparison.Ordinal) && !isDropOrUndo;
+            var listsBackups = path.EndsWith("/tenant", StringComparison.Ordinal);
+            var isOfDatabase = path.StartsWith("/v1/databases/{db}", StringComparison.Ordinal) && !isDropOrUndo && !listsBackups;
             Assert.True(right.IsOfDatabase == isOfDatabase, $"{method} {path} is of one database: {right.IsOfDatabase}");
         }
     }

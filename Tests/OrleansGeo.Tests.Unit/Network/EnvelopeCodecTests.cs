@@ -84,7 +84,7 @@ public sealed partial class EnvelopeCodecTests
     public void Messages_of_every_older_format_can_be_read()
     {
         // The golden files of version 1 do not contain fields that were added later: traces, checks beside writes and their purpose, global
-        // ranges, indexes, merges, change feeds, and the clock of the node that answers a transactional read.
+        // ranges, indexes, merges, change feeds, erasures, and the clock of the node that answers a transactional read.
         CheckGolden(
             "wire-v1", Samples(), static text => FieldsAddedLater().Replace(text, "").Replace("Newest: 2\n", "Newest: TaggedFields\n"));
         CheckGolden("wire-v2", TracedSamples(), static text => text);
@@ -227,7 +227,8 @@ public sealed partial class EnvelopeCodecTests
 
     [GeneratedRegex(
         @"^ *(Trace: null|Checks: \[\]|Checked: \[\]|IsRecorded: False|Is(Global|WitnessLogTruncated): False|Index: 0"
-            + @"|ChecksAreGuards: False|MinSchemaVersion: 0|Merge: null|ChangesAfter: null|Clock: 281474976710655\.65535)\n",
+            + @"|ChecksAreGuards: False|MinSchemaVersion: 0|Merge: null|ChangesAfter: null|Clock: 281474976710655\.65535"
+            + @"|(ErasedUpTo|ErasureSeal): 0\.00000)\n",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant,
         1000)]
     private static partial Regex FieldsAddedLater();

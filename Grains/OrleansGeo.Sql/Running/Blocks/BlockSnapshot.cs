@@ -287,9 +287,9 @@ internal sealed class BlockSnapshot(SqlServices sql, OpenBlock block)
         var reach = !isPinned ? SnapshotReach.Cheap : isOfTenants ? SnapshotReach.Nearby : SnapshotReach.Whole;
         var whole = reach == SnapshotReach.Nearby ? sql.Snapshots.TryFindBesideAsync(block.Database) : null;
         (_isTaken, _timestamp) = (true, await sql.Snapshots.TryFindAsync(scope, block.Database, reach));
-        if (whole is not null && _timestamp is { } near && PlantedBug.Is(BugPinsOtherRegions))
+        if (whole is not null && _timestamp is { } near && PlantedBug.Is(BugPinsOtherRegions) && await whole is { } all)
         {
-            _timestamp = await whole is { } all ? all with { At = near.At } : null;
+            _timestamp = all with { At = near.At };
         }
 
         (Reader.ReadAt, _whole) = (_timestamp?.At, _timestamp is null ? null : whole);
