@@ -11,8 +11,11 @@ internal sealed class FoundRows(ErasedTable erased, TableDescriptor table)
 
     public TableDescriptor Table => table;
 
-    /// <summary>The keys without partitions. The versions below each timestamp are erased; later ones are another row.</summary>
-    public Dictionary<Key, HlcTimestamp> Until { get; } = [];
+    /// <summary>For each key without its partition, the periods of its erased lives. Other versions are those of other rows.</summary>
+    public Dictionary<Key, Period[]> Lives { get; } = [];
+
+    /// <summary>For each key without its partition, the periods in which its followers belonged to an erased row.</summary>
+    public Dictionary<Key, Period[]> Owned { get; } = [];
 
     /// <summary>The rows that still exist, by their keys without partitions, with their places and their parents.</summary>
     public OrderedDictionary<Key, (Key Place, Key Parent)> Existing { get; } = [];
@@ -20,8 +23,18 @@ internal sealed class FoundRows(ErasedTable erased, TableDescriptor table)
     /// <summary>The versions to remove.</summary>
     public List<VersionPosition> Removed { get; } = [];
 
+    /// <summary>The values that become deletions, because another row with their key has older versions.</summary>
+    public List<VersionPosition> Blanked { get; } = [];
+
     /// <summary>The table may have lost the versions up to this timestamp.</summary>
     public HlcTimestamp Threshold { get; set; }
+
+    /// <summary>True if the version of a key with a timestamp is that of an erased row.</summary>
+    public bool IsErased(Key name, HlcTimestamp version) =>
+        Lives.TryGetValue(name, out var periods) && Array.Exists(periods, period => period.HasVersion(version));
+
+    /// <summary>True if the last row with a key is erased.</summary>
+    public bool IsLastErased(Key name) => Lives.GetValueOrDefault(name) is [.., var last] && last.To == HlcTimestamp.Max;
 
     /// <summary>Returns the encoded key of the parent of a row; null without one. In the first table, it is its own key.</summary>
     public Key? ParentOf(FoundValue row) => erased.ColumnIds.IsEmpty ? TenantTables.NameOf(row.Key)
@@ -34,7 +47,8 @@ internal sealed class FoundRows(ErasedTable erased, TableDescriptor table)
 
 /// <summary>
 /// Finds the rows of an erasure among all stored versions of its tables, parents first. It uses no index, because the rows may have been
-/// deleted long ago, and it needs no key but the hashes. A row belongs to the tenant that it had last.
+/// deleted long ago, and it needs no key but the hashes. A row belongs to the tenant that it had last. For a deleted row,
+/// that is the tenant that its parent had at the deletion.
 /// </summary>
 internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcTimestamp begun, HlcTimestamp at)
 {
@@ -73,7 +87,7 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
     private async Task SearchAsync(FoundRows found)
     {
         var readers = TableChanges.SpansOf(found.Table).Select(span => new HistoryReader(calls, span, at, HistoryKind.All)).ToArray();
-        var (names, versions) = (new Key?[readers.Length], new List<FoundValue>());
+        var (names, versions) = (new Key?[readers.Length], new List<StoredVersion>());
         while (true)
         {
             for (var i = 0; i < readers.Length; i++)
@@ -94,7 +108,8 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
             {
                 if (names[i] == name)
                 {
-                    await readers[i].TakeAsync(versions, skipsUpdates: true);
+                    await readers[i].TakeAsync(one =>
+                        versions.Add(new(one.Key, one.Version, one.Value is null, one.Value is null ? null : found.ParentOf(one))));
                     names[i] = null;
                 }
             }
@@ -110,23 +125,32 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
         }
     }
 
-    private void Add(FoundRows found, Key name, List<FoundValue> versions)
+    // The period of a life lasts until the next one, so it has the deletion, and the followers that were deleted after their parent.
+    private static Period PeriodOf(List<RowLife> lives, int position) => new(
+        position == 0 ? HlcTimestamp.Zero : lives[position].Start,
+        position + 1 < lives.Count ? lives[position + 1].Start : HlcTimestamp.Max);
+
+    // A key loses its oldest versions at once. The values that follow a row that stays must be replaced one by one.
+    private static void AddRemovals(FoundRows found, Key name, List<StoredVersion> versions)
+    {
+        foreach (var place in versions.GroupBy(static one => one.Place))
+        {
+            var ordered = place.Reverse().ToList();
+            var count = ordered.TakeWhile(one => one.IsDeletion || found.IsErased(name, one.At)).Count();
+            found.Removed.AddRange(count == 0 ? [] : [new(place.Key, ordered[count - 1].At)]);
+            found.Blanked.AddRange(ordered.Skip(count).Where(one => !one.IsDeletion && found.IsErased(name, one.At))
+                .Select(static one => new VersionPosition(one.Place, one.At)));
+        }
+    }
+
+    private void Add(FoundRows found, Key name, List<StoredVersion> versions)
     {
         var lives = RowLife.Of(versions);
-        var last = lives.Count - 1;
-        while (last >= 0 && !IsErased(found, lives, last))
-        {
-            last--;
-        }
-
-        // The erased row has no versions left, and the followers of a later row with its key must stay.
-        if (last < 0 && lives.Count > 0 && found.Erased.ColumnIds.IsEmpty && _hashes.Contains(state.Keys.HashOf(name)))
-        {
-            found.Until[name] = lives[0].Start;
-        }
+        var (erased, owned) = found.Erased.ColumnIds.IsEmpty ? JudgeRoot(found, name, lives) : JudgeFollower(found, lives);
 
         // A key that has only deletions may be anyone's, and no one needs it.
-        if ((last < 0 && lives.Count > 0) || (last >= 0 && lives[last].End < begun && PlantedBug.Is(BugMissesDeleted)))
+        if ((lives.Count > 0 && owned.Length == 0)
+            || (erased is [.., var last] && lives[last].End < begun && PlantedBug.Is(BugMissesDeleted)))
         {
             return;
         }
@@ -136,47 +160,66 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
             throw new ErasureStoppedException($"there are more than {RowsMax} rows to erase; erase some of their followers first");
         }
 
-        var until = last + 1 < lives.Count ? lives[last + 1].Start : HlcTimestamp.Max;
-        if (last >= 0)
+        if (owned.Length > 0)
         {
-            found.Until[name] = until;
+            found.Owned[name] = owned;
         }
 
-        if (last >= 0 && !lives[last].HasEnded)
+        if (erased.Length > 0)
         {
-            found.Existing[name] = (lives[last].Last.Key, found.ParentOf(lives[last].Last)!.Value);
-            return;
+            found.Lives[name] = Array.ConvertAll(erased, position => PeriodOf(lives, position));
         }
 
-        found.Removed.AddRange(versions.Where(one => one.Version < until).DistinctBy(static one => one.Key)
-            .Select(static newest => new VersionPosition(newest.Key, newest.Version)));
+        if (erased.Length > 0 && lives[erased[^1]] is { HasEnded: false } existing)
+        {
+            found.Existing[name] = (existing.Last.Place, existing.Last.Parent!.Value);
+        }
+        else if (erased.Length > 0 || lives.Count == 0)
+        {
+            AddRemovals(found, name, versions);
+        }
     }
 
-    private bool IsErased(FoundRows found, List<RowLife> lives, int position)
+    // The application may use the key again as soon as its row is deleted, and the followers of that later row must stay. The first
+    // versions of a row may have been collected, or, if it is deleted, removed by an earlier run.
+    private (int[] Erased, Period[] Owned) JudgeRoot(FoundRows found, Key name, List<RowLife> lives)
     {
-        if (found.ParentOf(lives[position].Last) is not { } parent)
+        if (lives.Count == 0 || !_hashes.Contains(state.Keys.HashOf(name)))
         {
-            return false;
+            return ([], []);
         }
 
-        if (found.Erased.Parent >= 0)
-        {
-            return Tables[found.Erased.Parent].Until.TryGetValue(parent, out var until) && lives[position].End <= until;
-        }
-
-        if (!_hashes.Contains(state.Keys.HashOf(parent)))
-        {
-            return false;
-        }
-
-        // The application may use the key again as soon as its row is deleted. The first versions of a row may have been collected, or, if
-        // it is deleted, removed by an earlier run.
-        if (found.Erased.ColumnIds.IsEmpty)
-        {
-            return lives[position].Start <= HlcTimestamp.Later(begun, found.Threshold) || (position == 0 && lives[0].HasEnded)
-                || PlantedBug.Is(BugErasesSuccessor);
-        }
-
-        return !Tables[0].Erased.ColumnIds.IsEmpty || lives[position].End <= Tables[0].Until.GetValueOrDefault(parent, HlcTimestamp.Max);
+        var count = lives.TakeWhile((life, i) => life.Start <= HlcTimestamp.Later(begun, found.Threshold) || (i == 0 && life.HasEnded)
+            || PlantedBug.Is(BugErasesSuccessor)).Count();
+        return ([.. Enumerable.Range(0, count)], [new(HlcTimestamp.Zero, count < lives.Count ? lives[count].Start : HlcTimestamp.Max)]);
     }
+
+    private (int[] Erased, Period[] Owned) JudgeFollower(FoundRows found, List<RowLife> lives)
+    {
+        var (erased, owned) = (new List<int>(), new List<Period>());
+        foreach (var (position, life) in lives.Index())
+        {
+            if (Array.Exists(OwnedBy(found, life.Last.Parent), period => period.HasEnd(life.End)))
+            {
+                erased.Add(position);
+            }
+
+            var (whole, changes) = (PeriodOf(lives, position), life.ParentChanges);
+            foreach (var (i, change) in changes.Index())
+            {
+                var part = new Period(i == 0 ? whole.From : change.At, i + 1 < changes.Count ? changes[i + 1].At : whole.To);
+                owned.AddRange(
+                    OwnedBy(found, change.Parent ?? life.Last.Parent).Select(part.Intersect).Where(static period => !period.IsEmpty));
+            }
+        }
+
+        return ([.. erased], [.. owned]);
+    }
+
+    // Returns the periods in which the rows of a table that name a parent belonged to an erased row.
+    private Period[] OwnedBy(FoundRows found, Key? parent) => parent is not { } name ? []
+        : found.Erased.Parent >= 0 ? Tables[found.Erased.Parent].Owned.GetValueOrDefault(name, [])
+        : !_hashes.Contains(state.Keys.HashOf(name)) ? []
+        : Tables[0].Erased.ColumnIds.IsEmpty ? Tables[0].Owned.GetValueOrDefault(name, [Period.Always])
+        : [Period.Always];
 }

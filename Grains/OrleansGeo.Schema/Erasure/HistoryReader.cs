@@ -27,22 +27,12 @@ internal sealed class HistoryReader(ErasureCalls calls, KeySpan span, HlcTimesta
         return _versions.TryPeek(out var first) ? first.Key : null;
     }
 
-    /// <summary>Takes the versions of the next key, from the newest to the oldest.</summary>
-    /// <param name="into">Gets the versions.</param>
-    /// <param name="skipsUpdates">Of several values in a row, only the newest and the oldest are taken.</param>
-    public async ValueTask TakeAsync(List<FoundValue> into, bool skipsUpdates)
+    /// <summary>Passes the versions of the next key to a callback, from the newest to the oldest.</summary>
+    public async ValueTask TakeAsync(Action<FoundValue> take)
     {
-        var (key, first) = (_versions.Peek().Key, into.Count);
-        while (await PeekAsync() == key)
+        for (var key = _versions.Peek().Key; await PeekAsync() == key;)
         {
-            var version = _versions.Dequeue();
-            if (skipsUpdates && version.Value is not null && into.Count - first >= 2
-                && into is [.., { Value: not null }, { Value: not null }])
-            {
-                into.RemoveAt(into.Count - 1);
-            }
-
-            into.Add(version);
+            take(_versions.Dequeue());
         }
     }
 

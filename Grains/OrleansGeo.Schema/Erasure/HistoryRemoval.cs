@@ -72,6 +72,7 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
 
         foreach (var found in Enumerable.Reverse(search.Tables))
         {
+            await SendAsync(found.Blanked, static one => one.Key, some => empty with { Blanked = some });
             await SendAsync(found.Removed, static one => one.Key, some => empty with { Removed = some });
         }
     }
@@ -113,7 +114,7 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
     private long RetentionOf(FoundRows found) => VersionRetention.OfTable(found.Table, calls.Core.Host.VersionRetentionMs);
 
     private bool IsErased(Key key, FoundRows found) => IndexOf(key) == TableKeys.PrimaryIndex
-        ? found.Until.GetValueOrDefault(TenantTables.NameOf(key)) == HlcTimestamp.Max
+        ? found.IsLastErased(TenantTables.NameOf(key))
         : _entryNames.Contains(NameOfEntry(key, found)) || _formerIndexes.Exists(span => span.Contains(key));
 
     private async Task FindEntriesAsync(FoundRows found, long partition)
@@ -132,7 +133,7 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
             }
 
             versions.Clear();
-            await reader.TakeAsync(versions, skipsUpdates: false);
+            await reader.TakeAsync(versions.Add);
             versions.Reverse();
             AddEntry(found, index, versions);
         }
@@ -144,7 +145,7 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
         bool[] isErased =
         [
             .. versions.Select((one, i) => one.Value is not null && i + 1 < versions.Count
-                && one.Version < found.Until.GetValueOrDefault(TenantTables.NameOf(index.RowOf(one.Key, one.Value)))),
+                && found.IsErased(TenantTables.NameOf(index.RowOf(one.Key, one.Value)), one.Version)),
         ];
         var count = PlantedBug.Is(BugRemovesOthers) ? Array.LastIndexOf(isErased, true) + 1
             : versions.TakeWhile((one, i) => one.Value is null || isErased[i]).Count();

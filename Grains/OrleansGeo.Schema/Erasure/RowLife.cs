@@ -1,30 +1,77 @@
 namespace OrleansGeo.Schema.Erasure;
 
-/// <summary>The time from the insert of a row to its deletion. A key can have several, one after the other.</summary>
-/// <param name="Start">Its oldest stored version.</param>
-/// <param name="End">Its deletion; the maximum if the row exists.</param>
-/// <param name="Last">Its last value.</param>
-internal sealed record RowLife(HlcTimestamp Start, HlcTimestamp End, FoundValue Last)
+/// <summary>What an erasure needs to know about one stored version of a row.</summary>
+/// <param name="Place">Its stored key.</param>
+/// <param name="At">Its timestamp.</param>
+/// <param name="IsDeletion">True if it has no value.</param>
+/// <param name="Parent">The encoded key of the parent that its value names, or null.</param>
+internal readonly record struct StoredVersion(Key Place, HlcTimestamp At, bool IsDeletion, Key? Parent);
+
+/// <summary>The time between two timestamps.</summary>
+internal readonly record struct Period(HlcTimestamp From, HlcTimestamp To)
 {
+    public static Period Always { get; } = new(HlcTimestamp.Zero, HlcTimestamp.Max);
+
+    public bool IsEmpty => From >= To;
+
+    /// <summary>True if a version was written in it.</summary>
+    public bool HasVersion(HlcTimestamp at) => From <= at && at < To;
+
+    /// <summary>True if it has the last moment before the end of a life.</summary>
+    public bool HasEnd(HlcTimestamp end) => From < end && end <= To;
+
+    public Period Intersect(Period other) => new(HlcTimestamp.Later(From, other.From), To < other.To ? To : other.To);
+}
+
+/// <summary>The time from the insert of a row to its deletion. A key can have several, one after the other.</summary>
+internal sealed class RowLife(StoredVersion first)
+{
+    /// <summary>The timestamp of its oldest stored version.</summary>
+    public HlcTimestamp Start { get; } = first.At;
+
+    /// <summary>Its deletion; the maximum if the row exists.</summary>
+    public HlcTimestamp End { get; private set; } = HlcTimestamp.Max;
+
+    /// <summary>Its last value.</summary>
+    public StoredVersion Last { get; private set; } = first;
+
+    /// <summary>Its first value, and each that names another parent than the value before.</summary>
+    public List<StoredVersion> ParentChanges { get; } = [first];
+
     public bool HasEnded => End != HlcTimestamp.Max;
 
     /// <summary>Returns the lives of a key, oldest first, given its versions in all partitions. A move does not end a life.</summary>
-    public static List<RowLife> Of(List<FoundValue> versions)
+    public static List<RowLife> Of(List<StoredVersion> versions)
     {
         var lives = new List<RowLife>();
-        foreach (var version in versions.OrderBy(static one => one.Version).ThenBy(static one => one.Value is null))
+        foreach (var version in versions.OrderBy(static one => one.At).ThenBy(static one => one.IsDeletion))
         {
-            var open = lives is [.., { HasEnded: false } last] ? last : null;
-            if (open is null && version.Value is not null)
+            if (lives is [.., { HasEnded: false } open])
             {
-                lives.Add(new(version.Version, HlcTimestamp.Max, version));
+                open.Add(version);
             }
-            else if (open is not null && (version.Value is not null || version.Key == open.Last.Key))
+            else if (!version.IsDeletion)
             {
-                lives[^1] = version.Value is null ? open with { End = version.Version } : open with { Last = version };
+                lives.Add(new(version));
             }
         }
 
         return lives;
+    }
+
+    private void Add(StoredVersion version)
+    {
+        if (version.IsDeletion)
+        {
+            End = version.Place == Last.Place ? version.At : End;
+            return;
+        }
+
+        if (version.Parent != Last.Parent)
+        {
+            ParentChanges.Add(version);
+        }
+
+        Last = version;
     }
 }

@@ -85,6 +85,43 @@ public sealed class ErasureTests
 
     [Fact]
     [Long]
+    public void Another_tenant_keeps_its_history_of_a_key_that_both_have_used()
+    {
+        var (times, rows) = (new List<HlcTimestamp>(), new List<string>());
+        foreach (var tenant in (string[])[Other, First, Other, First])
+        {
+            _story.Run($"INSERT INTO users VALUES (7, '{tenant}', 'c@{tenant}', '{tenant}')");
+            _story.Run($"INSERT INTO notes VALUES (7, 'a', '{tenant}')");
+            _story.Run("UPDATE users SET name = name || '1' WHERE id = 7");
+            _story.Run("UPDATE users SET name = name || '2' WHERE id = 7");
+            times.Add(_story.Now());
+            rows.Add(_story.Dump(Other));
+            _story.Run("DELETE FROM notes WHERE author = 7; DELETE FROM users WHERE id = 7");
+        }
+
+        _story.End(_story.BeginErasure());
+
+        Assert.Equal(rows, times.Select(at => _story.Dump(at: at)));
+        Assert.Equal("7", _story.Run($"SELECT id FROM users AS OF SYSTEM TIME '{times[0]}' WHERE email = 'c@other'"));
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    public void A_deleted_follower_belongs_to_the_tenant_that_its_parent_had_at_that_time()
+    {
+        var before = _story.Now();
+        _story.Run("DELETE FROM notes WHERE author IN (11, 21)");
+        _story.Run($"UPDATE users SET tenant = '{Other}' WHERE id = 11; UPDATE users SET tenant = '{First}' WHERE id = 21");
+
+        _story.End(_story.BeginErasure());
+
+        _story.AssertErased($"two {First}");
+        Assert.Equal("two other", _story.Run($"SELECT title FROM notes AS OF SYSTEM TIME '{before}' WHERE author IN (11, 21)"));
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(ErasureSearch.BugErasesSuccessor, "Assert.Equal() Failure")]
     public void A_key_that_is_used_again_is_kept_also_when_another_node_takes_over()
     {
