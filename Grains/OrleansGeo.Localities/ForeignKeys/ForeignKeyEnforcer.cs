@@ -22,6 +22,9 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     /// <summary>True if actions fire no triggers, as for a TRUNCATE, which has no children left.</summary>
     public bool SkipsTriggers { get; init; }
 
+    /// <summary>Chooses the keys whose parents may be deleted without an action or a check. They must not be published as valid.</summary>
+    public Predicate<ForeignKey>? Ignores { get; init; }
+
     /// <summary>Applies the writes of a step with the actions that they cause; or applies none, and returns the error.</summary>
     public async Task<GeoError?> WriteAsync(
         RequestState scope, TransactionState transaction, StepWrite[] writes, string caller, bool mayDefer)
@@ -180,7 +183,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
             var view = scope.View;
             var isLarge = step.Effects.Length > RowsOnThreadMax;
-            foreach (var (key, parents) in await core.RunAsync(isLarge, () => LostParent.Of(view, step.Effects)))
+            var lost = await core.RunAsync(isLarge, () => LostParent.Of(view, step.Effects));
+            foreach (var (key, parents) in Ignores is null ? lost : lost.FindAll(one => !Ignores(one.Key)))
             {
                 losses.Add((key, parents));
                 if (await KeySteps.LockAsync(scope, transaction, key, parents) is { } unlocked)

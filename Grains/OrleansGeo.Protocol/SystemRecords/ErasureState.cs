@@ -43,6 +43,12 @@ internal sealed record ErasedKeys(string Table, long Identity, string Instance, 
 [Encoded]
 internal sealed record ErasedTable(long Id, int Parent, ImmutableArray<int> ColumnIds, ImmutableArray<int> PaddedIds);
 
+/// <summary>A foreign key of a restored table that cannot hold without the erased rows.</summary>
+/// <param name="Table">The id of its table.</param>
+/// <param name="Name">Its name.</param>
+[Encoded]
+internal sealed record BrokenKey(long Table, string Name);
+
 /// <summary>The state of an erasure, in <see cref="JobState.Data"/>. It has no value of any row. See docs/adr/0099.</summary>
 /// <param name="Keys">The rows.</param>
 /// <param name="Tables">Their table and its followers, each after its parent.</param>
@@ -71,6 +77,9 @@ internal sealed record ErasureState(ErasedKeys Keys, ImmutableArray<ErasedTable>
 
     /// <summary>The names of the nodes that have completed the stage.</summary>
     public ImmutableArray<string> DoneNodes { get; init; } = [];
+
+    /// <summary>The foreign keys that the deletion ignores. Only a restore has some, and it publishes them as not valid.</summary>
+    public ImmutableArray<BrokenKey> BrokenKeys { get; init; } = [];
 
     public ErasureReport Report { get; init; } = new([], []);
 

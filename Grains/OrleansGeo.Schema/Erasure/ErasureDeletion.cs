@@ -16,12 +16,15 @@ internal sealed class ErasureDeletion(ErasureCalls calls, RowServices rows, Eras
     /// <summary>The number of rows that it has deleted.</summary>
     public long Deleted { get; private set; }
 
+    /// <summary>The error that has stopped it, or null.</summary>
+    public GeoError? Refusal { get; private set; }
+
     /// <summary>Returns the search that has found no existing row.</summary>
     public async Task<ErasureSearch> RunAsync()
     {
-        for (var refused = 0; ;)
+        for (var (refused, delay) = (0, ""); ;)
         {
-            calls.Activity = "searching the tables";
+            calls.Activity = $"searching the tables{delay}";
             var search = new ErasureSearch(calls, state, begun, await calls.LatestAsync(state.Tables.Select(static table => table.Id)));
             await search.RunAsync();
             (FoundRows Table, Key Name)[] existing =
@@ -31,20 +34,28 @@ internal sealed class ErasureDeletion(ErasureCalls calls, RowServices rows, Eras
                 return search;
             }
 
-            calls.Activity = "deleting the rows";
-            var (before, refusal) = (Deleted, default(GeoError));
+            calls.Activity = $"deleting the rows{delay}";
+            var (before, refusal, cause) = (Deleted, default(GeoError), "they have changed since the search");
 
             // The first batch has the tables that may refer to each other, such as those of tenants and of their owners.
             foreach (var batch in existing.Chunk(BatchRows).Reverse())
             {
                 var error = await DeleteAsync(search, batch);
                 refusal ??= error?.Kind is GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge ? error : null;
+                cause = error?.Code ?? cause;
             }
 
             refused = refusal is null || Deleted > before ? 0 : refused + 1;
             if (refused == RefusedPassesMax)
             {
+                Refusal = refusal;
                 throw new ErasureStoppedException(FailureOf(refusal!));
+            }
+
+            delay = Deleted > before ? "" : $" again, because the last attempt has deleted no row ({cause})";
+            if (Deleted == before)
+            {
+                await calls.PauseAsync();
             }
         }
     }
@@ -77,7 +88,20 @@ internal sealed class ErasureDeletion(ErasureCalls calls, RowServices rows, Eras
     {
         var tables = search.Tables.ToDictionary(static found => found, found => calls.TableOf(found.Table.Id));
         var scope = calls.NewRequest(GatewayServices.LongWait);
-        var transaction = new TenantTransaction(calls.Core, rows, scope, [.. tables.Values]);
+        var transaction = new TenantTransaction(calls.Core, rows, scope, [.. tables.Values])
+        {
+            Ignores = key => state.BrokenKeys.Contains(new(key.Child.Id, key.Spec.Name)),
+        };
+        foreach (var some in batch.Where(row => tables[row.Table].Spec.Expiry is not null).GroupBy(static row => row.Table))
+        {
+            Key[] places = [.. some.Select(static row => row.Table.Existing[row.Name].Place)];
+            if (await transaction.RemoveExpiredAsync(tables[some.Key], places) is { } left)
+            {
+                return left;
+            }
+        }
+
+        var expired = transaction.State.Writes.Count(static write => !write.Value.IsEntry);
         var read = batch.SelectMany(WithAncestors).Distinct().ToList();
         var (found, error) = await transaction.ReadAsync(read.Select(row => (tables[row.Table], row.Table.Existing[row.Name].Place)));
         if (found is null || read.Exists(row => found[row.Table.Existing[row.Name].Place] is { Value: not null } now
@@ -98,12 +122,12 @@ internal sealed class ErasureDeletion(ErasureCalls calls, RowServices rows, Eras
         }
 
         error = await transaction.WriteAsync(writes, calls.Core.Host.Self.Region);
-        if (error is null && writes.Count > 0)
+        if (error is null && writes.Count + expired > 0)
         {
             error = (await transaction.CommitAsync()).Error;
         }
 
-        Deleted += error is null ? writes.Count : 0;
+        Deleted += error is null ? writes.Count + expired : 0;
         return error;
 
         IEnumerable<(FoundRows Table, Key Name)> WithAncestors((FoundRows Table, Key Name) row) =>

@@ -59,6 +59,26 @@ internal static class ErasureRules
         .Select(static key => $"the rows of {key.Child.Spec.Name} that a cascade has deleted keep their old versions, because that table "
             + "does not follow the erased rows");
 
+    /// <summary>
+    /// Returns further keys that a restore must ignore, because a deletion was refused. That is the key that the error names. After another
+    /// error, such as that of a cascade, these are the keys with actions; and as the last resort, all keys.
+    /// </summary>
+    public static BrokenKey[] FindBrokenKeys(SystemView view, ErasureState state, GeoError refusal)
+    {
+        var keys = state.Tables.Select(one => view.TableOf(one.Id)?.Info).OfType<TableDescriptor>()
+            .SelectMany(table => ForeignKey.To(view, table)).Where(key => !state.BrokenKeys.Contains(NameOf(key))).ToList();
+        var named = keys.FindAll(key => key.Spec.Name == refusal.Facts?.GetValueOrDefault(Sql.SqlFacts.Constraint));
+        List<ForeignKey>[] choices =
+        [
+            named.FindAll(key => key.Child.Spec.Name == refusal.Facts?.GetValueOrDefault(Sql.SqlFacts.Table)),
+            named,
+            keys.FindAll(static key => key.ChangeOfChildren(isParentDeleted: true) is not null),
+        ];
+        return [.. (Array.Find(choices, static some => some.Count > 0) ?? keys).Select(NameOf)];
+
+        static BrokenKey NameOf(ForeignKey key) => new(key.Child.Id, key.Spec.Name);
+    }
+
     /// <summary>Returns why an erasure cannot succeed any more, or null.</summary>
     public static string? FindFailure(SystemView view, OperationRecord operation, ErasureState state) =>
         state.Stage == ErasureStage.Removing && state.Tables.Any(one => view.TableOf(one.Id) is null || view.Dropped.ContainsKey(one.Id))

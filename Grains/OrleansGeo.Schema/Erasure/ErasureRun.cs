@@ -41,11 +41,14 @@ internal sealed class ErasureRun
         return run;
     }
 
-    /// <summary>Begins only to delete the rows, in tables that no client has written yet.</summary>
+    /// <summary>
+    /// Begins only to delete the rows, in tables that no client has written yet. If a foreign key refuses that, the result has further
+    /// <see cref="ErasureState.BrokenKeys"/> and no <see cref="ErasureState.DeletedAt"/>.
+    /// </summary>
     public static ErasureRun BeginDeletion(GatewayServices core, RowServices rows, OperationRecord operation, ErasureState state)
     {
         var run = new ErasureRun(core, rows, operation, state, HlcTimestamp.Max);
-        run.Result = CatchAsync(async () => state with { DeletedAt = (await run._deletion.RunAsync()).At });
+        run.Result = CatchAsync(run.DeleteAsync);
         return run;
     }
 
@@ -58,6 +61,19 @@ internal sealed class ErasureRun
         catch (ErasureStoppedException stopped)
         {
             return (null, stopped.Failure);
+        }
+    }
+
+    private async Task<ErasureState> DeleteAsync()
+    {
+        try
+        {
+            return _state with { DeletedAt = (await _deletion.RunAsync()).At };
+        }
+        catch (ErasureStoppedException) when (
+            _deletion.Refusal is { } refusal && ErasureRules.FindBrokenKeys(Core.View, _state, refusal) is [_, ..] keys)
+        {
+            return _state with { BrokenKeys = [.. _state.BrokenKeys, .. keys] };
         }
     }
 

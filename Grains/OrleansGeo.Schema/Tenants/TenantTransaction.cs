@@ -21,6 +21,9 @@ internal sealed class TenantTransaction
 
     public TransactionState State { get; }
 
+    /// <inheritdoc cref="ForeignKeyEnforcer.Ignores"/>
+    public Predicate<ForeignKey>? Ignores { get; init; }
+
     public static GeoError? TryMapDeletion(TableDescriptor table, ImmutableArray<Datum> key, out StepWrite write) =>
         StepWrite.TryMap(table, new(WriteKind.Delete, key, [], Precondition.None), id: [], caller: null, out write);
 
@@ -29,6 +32,10 @@ internal sealed class TenantTransaction
         IEnumerable<(TableDescriptor Table, Key Place)> rows) =>
         await _reads.ReadAsync(
             _scope, State, rows.ToDictionary(static row => row.Place, static row => (row.Table.Spec.Name, RowMapper.KeyOf(row.Place))));
+
+    /// <summary>Deletes those of some stored rows that are expired. No read finds them.</summary>
+    public Task<GeoError?> RemoveExpiredAsync(TableDescriptor table, Key[] places) =>
+        new OpenWriter(_core, _reads, _rows.Reads).RemoveExpiredAsync(_scope, State, table, places);
 
     /// <summary>Makes all writes, and then the actions and checks of foreign keys. New rows without a parent go to the region.</summary>
     public async Task<GeoError?> WriteAsync(IEnumerable<StepWrite> writes, string region)
@@ -45,7 +52,7 @@ internal sealed class TenantTransaction
             await Task.Yield();
         }
 
-        var enforcer = new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads) { SkipsTriggers = true };
+        var enforcer = new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads) { SkipsTriggers = true, Ignores = Ignores };
         return (await enforcer.EnforceAsync(_scope, State, region))?.Whole;
     }
 

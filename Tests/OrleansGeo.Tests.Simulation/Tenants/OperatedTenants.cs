@@ -91,6 +91,13 @@ internal sealed class OperatedTenants
         return erasure;
     }
 
+    /// <summary>Waits for the end of all erasures, also of those that restores have begun.</summary>
+    public void EndErasures()
+    {
+        var operations = Backups.Do(static (store, options) => store.ListOperationsAsync(options, default)).Items;
+        Assert.All(operations.Where(static one => one.Kind == "erase"), erasure => End(erasure));
+    }
+
     public void AwaitActivity(OperationInfo erasure, string words)
     {
         for (var i = 0; Backups.Get(erasure) is { Ended: null } now && now.Waits?.Contains(words, StringComparison.Ordinal) != true; i++)

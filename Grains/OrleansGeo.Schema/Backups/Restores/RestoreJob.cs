@@ -97,7 +97,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, RowServices 
             // No client may see the rows. An operation of its own removes their versions afterwards.
             return await _erasures.StepAsync(
                 operation, () => ErasureRun.BeginDeletion(core, rows, operation, ErasureState.Decode(erasure)),
-                (deleted, _) => BackupSteps.After(deleted, state with { Erased = (state.Erased ?? 0) + 1 }));
+                (next, result) => BackupSteps.After(next, RestoredErasures.After(state, result)));
         }
 
         if (state is { Sequences: null, SequencesOf: null })
@@ -210,10 +210,11 @@ internal sealed class RestoreJob(string kind, GatewayServices core, RowServices 
         await Task.Delay(TimeSpan.FromMilliseconds(2 * core.Host.ClosedTargetMs), core.Host.Time);
         var indexes = new IndexNames(core.View, database.Spec.Name, state.Tables);
         var schemas = state.Tables.Select(QualifiedNames.SchemaOf).Concat(state.Schemas ?? []);
-        var named = tables.Zip(state.Tables, (table, name) => table.Info with
+        var (records, broken) = RestoredErasures.Invalidate(state, tables);
+        var named = records.Zip(state.Tables, (table, name) => table with
         {
-            Spec = indexes.Take(table.Info.Spec with { Name = name }),
-            IndexStates = [.. table.Info.IndexStates.Select(index => index with { ReadableFrom = complete })],
+            Spec = indexes.Take(table.Spec with { Name = name }),
+            IndexStates = [.. table.IndexStates.Select(index => index with { ReadableFrom = complete })],
         });
         ImmutableArray<KeyWrite> writes =
         [
@@ -241,11 +242,11 @@ internal sealed class RestoreJob(string kind, GatewayServices core, RowServices 
         // A draft that holds a needed record may drop it.
         return plan.Writes.Skip(writes.Length).Any(static write => ForeignKeyRecords.TableOf(write)!.Hold is not null)
             ? new(job) { IsWaiting = true }
-            : new(job) { IsLast = true, Writes = plan.Writes.AddRange(BeginErasures(operation, state)) };
+            : new(job with { What = job.What + broken }) { IsLast = true, Writes = plan.Writes.AddRange(BeginErasures(operation, state)) };
     }
 
     private IEnumerable<KeyWrite> BeginErasures(OperationRecord restore, RestoreState state) =>
         (state.Erasures ?? []).Select((erasure, i) => ErasureRules.Begin(
             OperationRecords.NewId(core, restore.Database, $"{restore.Id} erasure {i}"), restore.Database, table: null,
-            ErasureState.Decode(erasure), core.Host.Clock));
+            ErasureState.Decode(erasure) with { BrokenKeys = [] }, core.Host.Clock));
 }

@@ -38,6 +38,22 @@ internal static class RestoredErasures
         return (states, null);
     }
 
+    /// <summary>Returns the state of a restore after an attempt to delete the rows of its next erasure.</summary>
+    public static RestoreState After(RestoreState state, ErasureState result) => result.DeletedAt != HlcTimestamp.Zero
+        ? state with { Erased = (state.Erased ?? 0) + 1 }
+        : state with { Erasures = [.. state.Erasures!.Select((one, i) => i == (state.Erased ?? 0) ? [.. result.Encode()] : one)] };
+
+    /// <summary>Marks the foreign keys that the deletions have ignored as not valid. Also returns the text that names these keys.</summary>
+    public static (TableDescriptor[] Tables, string Description) Invalidate(RestoreState state, TableRecord[] tables)
+    {
+        var broken = (state.Erasures ?? []).SelectMany(static one => ErasureState.Decode(one).BrokenKeys).Distinct()
+            .ToLookup(static key => key.Table, static key => key.Name);
+        var records = Array.ConvertAll(tables, table => ForeignKeyStates.Change(
+            table.Info, key => broken[table.Info.Id].Contains(key.Name), static key => ForeignKeyStates.Settled(key, isValid: false)));
+        var names = string.Join(", ", records.SelectMany((table, i) => broken[table.Id].Select(key => $"{key} of {state.Tables[i]}")));
+        return (records, names.Length == 0 ? "" : $"; these foreign keys may refer to erased rows, and are not valid: {names}");
+    }
+
     private static (ImmutableArray<ErasedTable> Tables, GeoError? Error) Choose(TenantTables saved, List<RestoredTable> restored)
     {
         var (all, chosen, positions) = (ErasureRules.TablesOf(saved), new List<ErasedTable>(), new Dictionary<int, int> { [-1] = -1 });
