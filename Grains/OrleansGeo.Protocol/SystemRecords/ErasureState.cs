@@ -22,11 +22,10 @@ internal enum ErasureStage : byte
 
 /// <summary>The primary keys of the erased rows. They are personal data too, so only their hashes are stored.</summary>
 /// <param name="Table">The name that their table had.</param>
-/// <param name="Identity">The <see cref="TableDescriptor.Identity"/> of that table.</param>
 /// <param name="Instance">The installation of the cluster. It is also the salt of the hashes.</param>
 /// <param name="Hashes">The hashes.</param>
 [Encoded]
-internal sealed record ErasedKeys(string Table, long Identity, string Instance, ImmutableArray<string> Hashes)
+internal sealed record ErasedKeys(string Table, string Instance, ImmutableArray<string> Hashes)
 {
     private const int HashBytes = 16;
 
@@ -42,6 +41,17 @@ internal sealed record ErasedKeys(string Table, long Identity, string Instance, 
 /// <param name="PaddedIds">Those of them in which trailing spaces do not count.</param>
 [Encoded]
 internal sealed record ErasedTable(long Id, int Parent, ImmutableArray<int> ColumnIds, ImmutableArray<int> PaddedIds);
+
+/// <summary>Describes an <see cref="ErasedTable"/>, so that it can be found in backups, also after it was dropped.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Line">The table itself, and its origins.</param>
+/// <param name="Shape">The ids and types of its key columns, and of the columns that name its parent.</param>
+[Encoded]
+internal sealed record ErasedSource(string Name, ImmutableArray<TableOrigin> Line, string Shape);
+
+/// <summary>The hash of an erased key, and the timestamp from which a later row has that key.</summary>
+[Encoded]
+internal sealed record ReusedKey(string Hash, HlcTimestamp From);
 
 /// <summary>A foreign key of a restored table that cannot hold without the erased rows.</summary>
 /// <param name="Table">The id of its table.</param>
@@ -62,6 +72,15 @@ internal sealed record ErasureState(ErasedKeys Keys, ImmutableArray<ErasedTable>
         new("the state of an erasure", ProtocolCodec.Write, ProtocolCodec.ReadErasureState);
 
     public ErasureStage Stage { get; init; } = ErasureStage.Removing;
+
+    /// <summary>One for each of the tables. Empty if a restore repeats the erasure, because no backup of its tables has the rows.</summary>
+    public ImmutableArray<ErasedSource> Sources { get; init; } = [];
+
+    /// <summary>The tables lose all their old versions up to this timestamp. No client has read those that a restore has written.</summary>
+    public HlcTimestamp CollectsUpTo { get; init; }
+
+    /// <summary>The keys that were in use again at <see cref="DeletedAt"/>.</summary>
+    public ImmutableArray<ReusedKey> Reused { get; init; } = [];
 
     /// <summary>A timestamp at which none of the rows exists.</summary>
     public HlcTimestamp DeletedAt { get; init; }

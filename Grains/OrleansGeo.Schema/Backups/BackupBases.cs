@@ -39,9 +39,15 @@ internal sealed class BackupBases(GatewayServices core, BackupCatalog catalog)
             return (null, error);
         }
 
+        (var erased, error) = await FindErasedAsync(scope, location, based.Backup);
+        if (erased is null)
+        {
+            return (null, error);
+        }
+
         // A restore reads all files of a partition in its last home, where the location of an earlier home may be missing.
         var current = parts.ToLookup(static one => one.Part.Partition, static one => one.Part);
-        var ids = parts.Select(static one => one.Table).ToHashSet();
+        var ids = parts.Select(static one => one.Table).Except(erased).ToHashSet();
         var known = based.Tables.Select(static table => (table.DecodeTable().Id, table.Parts)).Where(table => ids.Contains(table.Id)
             && table.Parts.All(part => current[part.Partition].All(now => now.Home.IsSame(part.Home) && now.Location == part.Location)))
             .ToArray();
@@ -50,6 +56,22 @@ internal sealed class BackupBases(GatewayServices core, BackupCatalog catalog)
     }
 
     private static GeoError Unsuitable(string detail) => new(GeoErrorKind.Unprocessable, "unsuitable-base", detail, "base");
+
+    // A table with erased rows is written in full, so that the new backup needs no file that has them. Returns null if the notes of the
+    // base cannot be read.
+    private async Task<(long[]? Tables, GeoError? Error)> FindErasedAsync(RequestState scope, string location, BackupHeader based)
+    {
+        if (core.View.Version < ClusterVersion.Fourth)
+        {
+            return ([], null);
+        }
+
+        // An erasure writes its notes only at its end.
+        long[] running = [.. Erasure.ErasureRules.FindErasedSince(core.View, based.At)];
+        var (notes, error) = await catalog.ReadErasuresAsync(scope, location, based.Folder);
+        return error is not null ? (null, BackupSteps.IsTemporary(error) ? error : null)
+            : ([.. running, .. notes.SelectMany(static note => note.Tables).Select(static table => table.Id)], null);
+    }
 
     // The system range keeps the versions of an operation as long as other ranges keep the changes of rows.
     private async Task<(bool IsOwn, GeoError? Error)> HasBegunAsync(RequestState scope, BackupHeader backup)

@@ -107,18 +107,16 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         return (result.Backups, ErrorOf(result));
     }
 
-    /// <summary>Returns the keys that were erased after a backup.</summary>
-    public async Task<(ImmutableArray<ErasedKeys> Keys, GeoError? Error)> ReadErasuresAsync(
+    /// <summary>Returns the notes of a backup. The previous cluster version cannot erase rows, so a note is an error there.</summary>
+    public async Task<(ImmutableArray<ErasureNote> Notes, GeoError? Error)> ReadErasuresAsync(
         RequestState scope, string location, string folder)
     {
-        // Nodes of the previous release do not know the task.
-        if (core.View.Version < ClusterVersion.Fourth)
-        {
-            return ([], null);
-        }
-
         var result = await tasks.SendAsync(new BackupTask.ReadErasures(folder) { Location = location }, scope: scope);
-        return ([.. result.Erasures ?? []], ErrorOf(result));
+        var need = result.Erasures is [_, ..] ? "rows were erased after this backup, and a restore must erase them again"
+            : result.Problem == TaskProblem.NoLocation ? "a node with the location must look for erasures in this backup"
+            : null;
+        var early = need is null ? null : await core.RequireVersionAsync(scope, ClusterVersion.Fourth, need, "backup");
+        return ([.. result.Erasures ?? []], early ?? ErrorOf(result));
     }
 
     /// <summary>Returns the newest valid manifest of the backups with a name. A backup that it needs may be missing.</summary>

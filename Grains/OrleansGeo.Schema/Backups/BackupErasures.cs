@@ -7,8 +7,8 @@ using OrleansGeo.Schema.Tenants;
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
-/// Finds the backups of a database in the locations of all nodes. An erasure adds a file to each earlier one, from which any cluster that
-/// restores it learns what to erase again.
+/// Finds the backups of a database in the locations of all nodes. An erasure adds a file to each one with its rows, from which any cluster
+/// that restores it learns what to erase again.
 /// </summary>
 internal sealed class BackupErasures(GatewayServices core, TaskSender tasks) : IErasedBackups
 {
@@ -24,7 +24,12 @@ internal sealed class BackupErasures(GatewayServices core, TaskSender tasks) : I
 
     public async Task<(ErasureState? State, string? Waits)> MarkAsync(RequestState scope, OperationRecord operation, ErasureState state)
     {
-        // A backup from before the seal may have the deletions, which have keys, or may need an earlier one.
+        if (state.Sources.IsEmpty)
+        {
+            return (state, null);
+        }
+
+        // A backup that begins later has seen this operation, and has these tables in full.
         if (core.View.Operations.Values.FirstOrDefault(other => other is { HasEnded: false, Job.Kind: BackupJob.Name }
             && other.Database == operation.Database && other.Begun <= state.Seal) is { } running)
         {
@@ -32,13 +37,18 @@ internal sealed class BackupErasures(GatewayServices core, TaskSender tasks) : I
         }
 
         var (found, problems) = await FindAsync(scope, operation.Database, isForJob: true);
-        found.RemoveAll(one => one.Stored.Info!.At > state.Seal);
-        foreach (var (location, stored) in found.Where(one => one.Stored.Info!.At < state.DeletedAt && !PlantedBug.Is(BugMarksNothing)))
+        var later = found.Where(one => one.Stored.Info!.At >= state.DeletedAt).Select(static one => one.Stored.Folder).ToHashSet();
+        var noted = new List<KeptBackup>();
+        foreach (var backup in found.Where(one => !PlantedBug.Is(BugMarksNothing)
+            && (!later.Contains(one.Stored.Folder) || one.Stored.Header?.Needs.All(later.Contains) == false)))
         {
-            var task = new BackupTask.WriteErasure(stored.Folder, operation.Id, state.Keys) { Location = location };
-            var result = await tasks.SendAsync(task);
-            problems.AddRange(result.Problem == TaskProblem.None ? []
-                : [result with { Reason = $"a restore of {location}/{stored.Info!.Name} will not erase the rows again: {result.Reason}" }]);
+            var (hasNote, problem) = await MarkAsync(operation, state, backup, later);
+            noted.AddRange(hasNote ? [Describe(backup)] : []);
+            problems.AddRange(problem is null ? [] : [problem with
+            {
+                Reason = $"the backup {backup.Location}/{backup.Stored.Info!.Name} may have rows that a restore does not erase: "
+                    + problem.Reason,
+            }]);
         }
 
         if (problems.Find(static problem => problem.Problem == TaskProblem.Delayed) is { } delay)
@@ -46,12 +56,40 @@ internal sealed class BackupErasures(GatewayServices core, TaskSender tasks) : I
             return (null, $"the nodes have purged their disks; {delay.Reason}");
         }
 
-        var marked = state with { Report = state.Report with { Backups = [.. found.Select(Describe)] } };
+        var marked = state with { Report = state.Report with { Backups = [.. noted] } };
         return (marked.WithRemains(problems.Select(static problem => problem.Reason!)), null);
     }
 
     private static KeptBackup Describe((string Location, StoredBackup Stored) one) =>
         new(one.Location, one.Stored.Info!.Name, TenantSurvey.TimeOf(one.Stored.Info.At), one.Stored.Header?.Locations ?? []);
+
+    private async Task<(bool HasNote, TaskResult? Problem)> MarkAsync(
+        OperationRecord operation, ErasureState state, (string Location, StoredBackup Stored) backup, HashSet<string> later)
+    {
+        var read = await tasks.SendAsync(new BackupTask.Find(backup.Stored.Info!.Name) { Location = backup.Location });
+        var stored = read.Backups.FirstOrDefault(one => one.Folder == backup.Stored.Folder);
+        if (stored?.Manifest is not { } manifest)
+        {
+            return (false, read.Problem != TaskProblem.None ? read : stored is null ? null : Failure(stored.Damage));
+        }
+
+        var notes = new ErasureNotes(state, manifest);
+        var isOwn = !manifest.Backup.IsForeign(core.View)
+            && manifest.DecodeDatabase().Id == core.View.Databases.GetValueOrDefault(operation.Database)?.Id;
+        var missed = !isOwn && !notes.HasTables ? Failure("it is of another database or cluster, or is newer than the restored backup")
+            : string.Join(", ", notes.FindMissed()) is { Length: > 0 } names
+                ? Failure($"in {names}, it has another table of that name, other key columns, or no parent table")
+            : null;
+        if (notes.NoteFor(later) is not { } note)
+        {
+            return (false, missed);
+        }
+
+        var written = await tasks.SendAsync(new BackupTask.WriteErasure(stored.Folder, operation.Id, note) { Location = backup.Location });
+        return written.Problem == TaskProblem.None ? (true, missed) : (false, written);
+
+        static TaskResult Failure(string? reason) => new(new(), TaskProblem.Failed, reason);
+    }
 
     // A backup whose header cannot be read may be of any database.
     private async Task<(List<(string Location, StoredBackup Stored)> Found, List<TaskResult> Problems)> FindAsync(

@@ -28,7 +28,7 @@ internal sealed class ErasureJob(GatewayServices core, RowServices rows, Catalog
     {
         var keys = string.Join(' ', request.Keys.Select(static key => RowReferences.NameOf(key.AsSpan())));
         return commit.BeginOperationAsync(
-            scope, request.Table.Database, $"erase {request.Table} {keys}", id => PlanAsync(scope, request, id));
+            scope, request.Table.Database, $"erase {request.Table} {keys}", id => PlanWithCounterAsync(scope, request, id));
     }
 
     public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
@@ -55,6 +55,20 @@ internal sealed class ErasureJob(GatewayServices core, RowServices rows, Catalog
         }
     }
 
+    // A request that must not miss an erasure writes the counter of ids too. Then it sees this operation, or this plan is made again.
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanWithCounterAsync(RequestState scope, EraseRows request, string id)
+    {
+        var (found, unread) = await rows.Catalog.ReadAsync(scope, SystemKeys.NextId);
+        if (unread is not null)
+        {
+            return (null, unread);
+        }
+
+        var (counter, (plan, error)) = (found!.Values[0], await PlanAsync(scope, request, id));
+        var unchanged = CatalogChanges.Counter(counter, CatalogChanges.NextId(counter));
+        return (plan is null ? null : new([.. plan.Writes, unchanged]), error);
+    }
+
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, EraseRows request, string id)
     {
         if (request.Keys.Length is 0 or > EraseRows.KeysMax)
@@ -78,9 +92,11 @@ internal sealed class ErasureJob(GatewayServices core, RowServices rows, Catalog
         }
 
         var tables = tenants[0].Tables;
-        var keys = new ErasedKeys(tables.Root.Spec.Name, tables.Root.Identity, core.View.InstanceId ?? core.View.ClusterId, []);
+        var keys = new ErasedKeys(tables.Root.Spec.Name, core.View.InstanceId ?? core.View.ClusterId, []);
         keys = keys with { Hashes = [.. tenants.Select(tenant => keys.HashOf(TenantTables.NameOf(tenant.Root.Name))).Distinct()] };
-        var state = new ErasureState(keys, ErasureRules.TablesOf(tables)).WithRemains(ErasureRules.FindCascades(core.View, tables));
+        var state = new ErasureState(keys, ErasureRules.TablesOf(tables)) { Sources = ErasureRules.SourcesOf(core.View, tables) }
+            .WithRemains(ErasureRules.FindCascades(core.View, tables))
+            .WithRemains(ErasureRules.FindNamesakes(core.View, tables.Root.Database));
 
         // The operation must begin above every deletion that was acknowledged, or it would take a later row of its key for a new one.
         scope.AddTable(tables.Root);

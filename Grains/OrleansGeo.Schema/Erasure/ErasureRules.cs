@@ -10,7 +10,7 @@ internal static class ErasureRules
     {
         // Callers that may not read rows can see the description, so it has no values.
         var count = state.Keys.Hashes.Length;
-        var what = $"erase {count} {(count == 1 ? "row" : "rows")} of {state.Keys.Table}"
+        var what = $"erase {(count == 0 ? "the old versions" : count == 1 ? "1 row" : $"{count} rows")} of {state.Keys.Table}"
             + (state.Tables.Any(static one => !one.ColumnIds.IsEmpty) ? ", with all followers" : "");
         return OperationRecords.Begin(
             new(id, database, table, OperationState.Running, now, null) { Job = new(ErasureState.Kind, what, state.Encode()) });
@@ -20,37 +20,67 @@ internal static class ErasureRules
     public static ImmutableArray<ErasedTable> TablesOf(TenantTables tables) =>
     [
         new(tables.Root.Id, -1, [], []),
-        .. tables.Keys.Select(key => new ErasedTable(
-            key.Child.Id,
-            key.Parent.Table.Id == tables.Root.Id ? -1 : tables.All.FindIndex(table => table.Id == key.Parent.Table.Id),
-            [
-                .. RowLayout.Of(key.Parent.Table).KeyPositions
-                    .Select(position => key.Spec.Link!.ColumnIds[Array.IndexOf(key.ParentColumns, position)]),
-            ],
-            [.. key.Spec.Link!.ColumnIds.Where((_, i) => key.MayBePadded[i])])),
+        .. tables.Keys.Select(key => FollowerOf(
+            key, key.Parent.Table.Id == tables.Root.Id ? -1 : tables.All.FindIndex(table => table.Id == key.Parent.Table.Id))),
     ];
 
-    /// <summary>Returns null unless a dropped table, or the former rows of a rewritten one, may have the rows.</summary>
+    /// <summary>Returns the table that follows by a key, given the <see cref="ErasedTable.Parent"/>.</summary>
+    public static ErasedTable FollowerOf(ForeignKey key, int parent) => new(
+        key.Child.Id,
+        parent,
+        [
+            .. RowLayout.Of(key.Parent.Table).KeyPositions
+                .Select(position => key.Spec.Link!.ColumnIds[Array.IndexOf(key.ParentColumns, position)]),
+        ],
+        [.. key.Spec.Link!.ColumnIds.Where((_, i) => key.MayBePadded[i])]);
+
+    /// <summary>Describes the tables of an erasure for the search in backups.</summary>
+    public static ImmutableArray<ErasedSource> SourcesOf(SystemView view, TenantTables tables) =>
+    [
+        .. tables.All.Zip(TablesOf(tables), (table, erased) =>
+            new ErasedSource(table.Spec.Name, TableOrigin.LineOf(table, view.InstanceId, HlcTimestamp.Max), ShapeOf(table, erased))),
+    ];
+
+    /// <summary>Returns the <see cref="ErasedSource.Shape"/>. A key of another shape means other rows, or has another hash.</summary>
+    public static string ShapeOf(TableDescriptor table, ErasedTable erased) => string.Join(' ', RowLayout.Of(table).KeyPositions
+        .Concat(erased.ColumnIds.Select(id => table.ColumnIds.IndexOf(id)))
+        .Select(position => position < 0 ? "missing" : $"{table.ColumnIds[position]}:{(int)table.Spec.Columns[position].Type}"));
+
+    /// <summary>Returns null unless a dropped table or database, or the former rows of a rewritten table, may have the rows.</summary>
     public static GeoError? CheckDropped(SystemView view, TenantTables tables)
     {
-        var kept = DroppedTables.KeptIn(view, tables.Root.Database).Select(static record => record.Info).ToList();
-        var (identities, names) = (tables.All.Select(static table => table.Identity).ToHashSet(), new List<string>());
+        var kept = view.DroppedDatabases.Values.Select(static database => database.Spec.Name).Prepend(tables.Root.Database)
+            .SelectMany(database => DroppedTables.KeptIn(view, database)).Select(static record => record.Info).ToList();
+        var (identities, names) = (tables.All.SelectMany(LineOf).ToHashSet(), new List<string>());
         while (kept.Find(IsRelated) is { } table)
         {
             kept.Remove(table);
-            identities.Add(table.Identity);
-            names.Add(table.Spec.Name);
+            identities.UnionWith(LineOf(table));
+            names.Add(table.Database == tables.Root.Database ? table.Spec.Name : $"the database {table.Database}");
         }
 
         return names.Count == 0 ? null : new(
             GeoErrorKind.Unprocessable, "dropped-table-has-rows",
-            $"the rows may also be in {string.Join(", ", names)}, which a drop, a truncation or a rewrite has left for an undo; "
-            + "purge these tables first, or wait until they are removed", "table");
+            $"the rows may also be in {string.Join(", ", names.Distinct())}, which a drop, a truncation or a rewrite has left for an undo; "
+            + "purge these first, or wait until they are removed", "table");
 
-        bool IsRelated(TableDescriptor table) => identities.Contains(table.Identity)
+        IEnumerable<(string? Instance, long Identity)> LineOf(TableDescriptor table) =>
+            [(view.InstanceId, table.Identity), .. table.Origins.Select(static origin => (origin.Instance, origin.Identity))];
+
+        bool IsRelated(TableDescriptor table) => identities.Overlaps(LineOf(table))
             || (FollowingKeys.Of(table.Spec)?.Link?.Parent is { } parent
-                && identities.Contains(view.TableOf(parent)?.Info.Identity ?? parent));
+                && identities.Contains((view.InstanceId, view.TableOf(parent)?.Info.Identity ?? parent)));
     }
+
+    /// <summary>Names the dropped databases that had the same name. The application may have written the same rows to them.</summary>
+    public static IEnumerable<string> FindNamesakes(SystemView view, string database) => DroppedDatabases.Named(view, database)
+        .Select(static dropped => $"the dropped database {dropped.Spec.Name} had the same name, and keeps its rows until it is purged");
+
+    /// <summary>Returns the tables whose changes since a backup must not be added to it, because it may have erased rows.</summary>
+    public static IEnumerable<long> FindErasedSince(SystemView view, HlcTimestamp at) => view.Operations.Values
+        .Where(static operation => !operation.HasEnded || operation.State == OperationState.Done)
+        .Select(ErasureState.Of).OfType<ErasureState>().Where(state => state.Stage == ErasureStage.Removing || at < state.DeletedAt)
+        .SelectMany(static state => state.Tables).Select(static table => table.Id);
 
     /// <summary>Names the other tables whose rows the deletion changes. Their old versions are not erased.</summary>
     public static IEnumerable<string> FindCascades(SystemView view, TenantTables tables) => tables.All

@@ -87,7 +87,7 @@ internal sealed class ErasureRun
             search = await _deletion.RunAsync();
         }
 
-        var removal = new HistoryRemoval(_calls, search);
+        var removal = new HistoryRemoval(_calls, search, _state.CollectsUpTo);
         _calls.Activity = "the rows are deleted; searching the indexes";
         await removal.PlanAsync(ListPartitions());
 
@@ -107,6 +107,7 @@ internal sealed class ErasureRun
         {
             Stage = ErasureStage.Settling,
             DeletedAt = search.At,
+            Reused = [.. search.FindReused()],
             Seal = seal,
             PartitionMax = partitionMax,
             Nodes = [.. Core.View.Nodes.Values.Select(static node => node.Name)],

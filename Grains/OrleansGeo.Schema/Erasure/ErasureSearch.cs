@@ -83,6 +83,11 @@ internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcT
         }
     }
 
+    /// <summary>Returns the erased keys that later rows have got.</summary>
+    public IEnumerable<ReusedKey> FindReused() => !Tables[0].Erased.ColumnIds.IsEmpty ? [] : Tables[0].Owned
+        .Select(one => new ReusedKey(state.Keys.HashOf(one.Key), one.Value[0].To)).Where(static key => key.From != HlcTimestamp.Max)
+        .OrderBy(static key => key.Hash, StringComparer.Ordinal);
+
     // The partitions are merged by key, because a row may have moved between them.
     private async Task SearchAsync(FoundRows found)
     {

@@ -9,7 +9,7 @@ namespace OrleansGeo.Schema.Erasure;
 /// the next search then finds all that is left.
 /// </para>
 /// </summary>
-internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
+internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search, HlcTimestamp collectsUpTo)
 {
     /// <summary>Test builds only: the old entries of indexes stay.</summary>
     public const string BugKeepsEntries = "erasure.keeps-entries";
@@ -66,8 +66,8 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
         // An entry whose row was collected, and a row whose parent was, are garbage that could not be attributed.
         foreach (var found in search.Tables)
         {
-            await calls.EraseAsync(
-                [.. found.Table.Partitions.Select(static one => TableKeys.Span(one.Id))], empty with { Threshold = ThresholdFor(found) });
+            var step = empty with { Threshold = HlcTimestamp.Later(ThresholdFor(found), collectsUpTo) };
+            await calls.EraseAsync([.. found.Table.Partitions.Select(static one => TableKeys.Span(one.Id))], step);
         }
 
         foreach (var found in Enumerable.Reverse(search.Tables))
@@ -163,9 +163,17 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search)
             versions.Where((_, i) => i >= count && isErased[i]).Select(static one => new VersionPosition(one.Key, one.Version)));
     }
 
+    // A write of a restore may be recorded at the key of a row that a later layer has deleted.
+    private bool IsOfRestore(RequestStamp request) => collectsUpTo != HlcTimestamp.Zero && RecordedOutcome.Read(request.Outcome) switch
+    {
+        RecordedOutcome.Run run => run.Result.Version != HlcTimestamp.Zero && run.Result.Version <= collectsUpTo,
+        RecordedOutcome.Made made => made.Version <= collectsUpTo,
+        _ => false,
+    };
+
     // An answer does not say whose values it has, so all answers lose theirs.
     private IEnumerable<RequestStamp> ReplacementsOf(RequestStamp request, FoundRows? found) =>
-        found is not null && IsErased(request.Anchor, found) ? [request with { Outcome = [] }]
+        found is not null && (IsErased(request.Anchor, found) || IsOfRestore(request)) ? [request with { Outcome = [] }]
         : RecordedOutcome.Read(request.Outcome) is RecordedOutcome.Answered recorded && recorded.Version <= search.At
             && calls.Core.WithoutValues(recorded.Answer) is var answer && !answer.SequenceEqual(recorded.Answer)
             ? [request with { Outcome = (recorded with { Answer = answer }).Encode() }]

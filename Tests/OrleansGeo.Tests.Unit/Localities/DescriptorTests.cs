@@ -204,6 +204,7 @@ public sealed class DescriptorTests
             new ViewSpec("SELECT a FROM ", [new(14, 5, "t", [new(1, "a")])], [new("b", "a", "a comment")], ViewCheckOption.Local),
         var plain when plain == typeof(ExpressionTree) => new ExpressionTree([1, 2], ["n"], [new(1, 5, 2, "f")], NeedsSql: true),
         var plain when plain == typeof(SequenceIds) => new SequenceIds([5, 6]),
+        var plain when plain == typeof(TableOrigin) => new TableOrigin("instance", 5, HlcTimestamp.FromMillis(77)),
         var plain when plain == typeof(TypeCopy) => new TypeCopy(5, 4, [1, 2]),
         var plain when plain == typeof(IndexOrder) => new IndexOrder(IsDescending: true, HasNullsFirst: false),
         var plain when plain == typeof(CollationSpec) => new CollationSpec("public", "ci", "und", IsDeterministic: true),

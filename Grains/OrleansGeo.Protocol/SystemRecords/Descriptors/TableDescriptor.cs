@@ -70,6 +70,10 @@ internal sealed record TableDescriptor(
     [StoredSince(4)]
     public ImmutableArray<long> UsedDefinitions { get; init; } = [];
 
+    /// <summary>The tables whose place it has taken through restores, the newest first.</summary>
+    [StoredSince(4)]
+    public ImmutableArray<TableOrigin> Origins { get; init; } = [];
+
     /// <summary>No transaction may read its rows below this timestamp.</summary>
     public HlcTimestamp FilledAt => Lineage?.FilledAt ?? LoadedAt;
 

@@ -34,23 +34,23 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         await location.WriteAsync(PathOf(ManifestFile), bytes);
     }
 
-    public async Task WriteErasureAsync(string operation, ErasedKeys keys)
+    public async Task WriteErasureAsync(string operation, ErasureNote note)
     {
         if (await HasHeaderAsync())
         {
-            await location.WriteAsync(PathOf($"erased-{operation}.json"), BackupJson.Format(keys));
+            await location.WriteAsync(PathOf($"erased-{operation}.json"), BackupJson.Format(note));
         }
     }
 
     /// <exception cref="BackupTaskException">A file is damaged.</exception>
-    public async Task<ErasedKeys[]> ReadErasuresAsync()
+    public async Task<ErasureNote[]> ReadErasuresAsync()
     {
-        var notes = new List<ErasedKeys>();
+        var notes = new List<ErasureNote>();
         foreach (var file in (await location.ListSomeAsync(folder, ErasureFile().IsMatch, int.MaxValue)).Order(StringComparer.Ordinal))
         {
             try
             {
-                notes.Add(BackupJson.Parse<ErasedKeys>(await location.ReadAsync(PathOf(file)) ?? throw Missing(PathOf(file))));
+                notes.Add(BackupJson.Parse<ErasureNote>(await location.ReadAsync(PathOf(file)) ?? throw Missing(PathOf(file))));
             }
             catch (CodecException unreadable)
             {

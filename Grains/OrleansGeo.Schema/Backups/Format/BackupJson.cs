@@ -20,7 +20,7 @@ namespace OrleansGeo.Schema.Backups;
 [JsonSerializable(typeof(DeleteState))]
 [JsonSerializable(typeof(RestoreState))]
 [JsonSerializable(typeof(ScheduleRecord))]
-[JsonSerializable(typeof(ErasedKeys))]
+[JsonSerializable(typeof(ErasureNote))]
 internal sealed partial class BackupJson : JsonSerializerContext
 {
     private const byte Version = 1;

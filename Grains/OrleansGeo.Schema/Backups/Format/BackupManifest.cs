@@ -34,7 +34,8 @@ internal sealed record BackupHeader(
     /// <summary>Returns the format of a new backup of some tables of a database.</summary>
     public static int FormatOf(DatabaseSpec database, IEnumerable<TableDescriptor> tables) =>
         DescriptorCodec.VersionOf(database) >= (byte)ClusterVersion.Fourth
-        || tables.Any(static table => DefinitionErrors.FindNeedOfFourth(table.Spec) is not null) ? WithFourthVersion : DefaultFormat;
+        || tables.Any(static table => !table.Origins.IsEmpty || DefinitionErrors.FindNeedOfFourth(table.Spec) is not null)
+            ? WithFourthVersion : DefaultFormat;
 
     /// <summary>True if another cluster, or another installation of this one, has certainly written the backup.</summary>
     public bool IsForeign(SystemView view) => Cluster != view.ClusterId || (Instance is not null && Instance != view.InstanceId);

@@ -242,11 +242,16 @@ internal sealed class RestoreJob(string kind, GatewayServices core, RowServices 
         // A draft that holds a needed record may drop it.
         return plan.Writes.Skip(writes.Length).Any(static write => ForeignKeyRecords.TableOf(write)!.Hold is not null)
             ? new(job) { IsWaiting = true }
-            : new(job with { What = job.What + broken }) { IsLast = true, Writes = plan.Writes.AddRange(BeginErasures(operation, state)) };
+            : new(job with { What = job.What + broken })
+            {
+                IsLast = true,
+                Writes = plan.Writes.AddRange(BeginErasures(operation, state, complete)),
+            };
     }
 
-    private IEnumerable<KeyWrite> BeginErasures(OperationRecord restore, RestoreState state) =>
+    // The layers of an incremental backup leave old versions too, which may be those of erased rows.
+    private IEnumerable<KeyWrite> BeginErasures(OperationRecord restore, RestoreState state, HlcTimestamp complete) =>
         (state.Erasures ?? []).Select((erasure, i) => ErasureRules.Begin(
             OperationRecords.NewId(core, restore.Database, $"{restore.Id} erasure {i}"), restore.Database, table: null,
-            ErasureState.Decode(erasure) with { BrokenKeys = [] }, core.Host.Clock));
+            ErasureState.Decode(erasure) with { BrokenKeys = [], CollectsUpTo = complete }, core.Host.Clock));
 }

@@ -46,6 +46,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         {
             Schemas = restored.Schemas.SequenceEqual(DatabaseSpec.FirstSchemas) ? null : [.. restored.Schemas],
             IsSameDatabase = isSame,
+            Continued = manifest.Backup.Database == spec.Database && core.View.Version >= ClusterVersion.Fourth ? manifest.Backup : null,
         };
         var entries = saved.ToDictionary(static one => one.Record.Id, static one => one.Entry);
         var chosen = saved.Where(one => spec.Tables.IsEmpty || spec.Tables.ContainsKey(one.Entry.Name)).Select(static one => one.Record);
@@ -229,7 +230,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         var position = plan.Tables.Count;
         var table = RestoredTables.Create(original, UnfinishedTables.Name(plan.Id, position), database, plan.Regions, ref plan.NextId);
-        table = TableGoals.Raise(core.View, database, table);
+        table = TableGoals.Raise(core.View, database, table) with { Origins = plan.OriginsOf(original, name) };
         if (RestoredTables.CheckHomes(original, stored, table, database, plan.Regions) is { } leaving)
         {
             return leaving;
@@ -286,6 +287,14 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         public string[]? Schemas { get; init; }
 
         public bool IsSameDatabase { get; init; }
+
+        /// <summary>The backup, if its database has the same name, and the cluster can store origins.</summary>
+        public BackupHeader? Continued { get; init; }
+
+        // A table under another name is a copy. An erasure in it must not change the backups of the original.
+        public ImmutableArray<TableOrigin> OriginsOf(TableDescriptor original, string name) =>
+            Continued is null || name != original.Spec.Name || original.Spec.Kind != RecordKind.Table ? []
+            : [.. TableOrigin.LineOf(original, Continued.Instance, Continued.At).Take(TableOrigin.CountMax)];
 
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {

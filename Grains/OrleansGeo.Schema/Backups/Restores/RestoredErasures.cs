@@ -1,37 +1,25 @@
-using OrleansGeo.Schema.Erasure;
-using OrleansGeo.Schema.Tenants;
-
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Plans the erasures that a restore must repeat, because they were made after its backup. Pure.</summary>
 internal static class RestoredErasures
 {
     /// <summary>Returns the encoded states of the erasures for the new tables; or the reason why the restore is refused.</summary>
-    /// <param name="notes">The keys that were erased.</param>
+    /// <param name="notes">The notes of the backup.</param>
     /// <param name="manifest">The manifest of the backup.</param>
     /// <param name="restored">The tables of the restore.</param>
     public static (List<byte[]> States, GeoError? Error) Plan(
-        ImmutableArray<ErasedKeys> notes, BackupManifest manifest, List<RestoredTable> restored)
+        ImmutableArray<ErasureNote> notes, BackupManifest manifest, List<RestoredTable> restored)
     {
-        var saved = manifest.Tables.Select(static table => table.DecodeTable()).ToList();
-        var view = SystemView.Empty with
-        {
-            TablesByPartition =
-                saved.ToImmutableSortedDictionary(static table => table.Id, static table => new TableRecord(table, default)),
-        };
         var states = new List<byte[]>();
-        foreach (var same in notes.GroupBy(static note => (note.Instance, note.Identity, note.Table)))
+        foreach (var same in notes.GroupBy(static note => (note.Keys.Instance, Describe(note.Tables))))
         {
-            // The database may itself be restored from this backup. Its tables then have other ids.
-            var root = saved.Find(table => table.Identity == same.Key.Identity && manifest.Backup.Instance == same.Key.Instance)
-                ?? saved.Find(table => table.Spec.Name == same.Key.Table);
-            var (tables, error) = root is null ? ([], null) : Choose(new(view, root), restored);
+            var (tables, error) = Choose(same.First().Tables, manifest, restored);
             if (error is not null)
             {
                 return ([], error);
             }
 
-            var keys = same.First() with { Hashes = [.. same.SelectMany(static note => note.Hashes).Distinct()] };
+            var keys = same.First().Keys with { Hashes = [.. same.SelectMany(static note => note.Keys.Hashes).Distinct()] };
             states.AddRange(tables.IsEmpty ? [] : [[.. new ErasureState(keys, tables).Encode()]]);
         }
 
@@ -54,9 +42,13 @@ internal static class RestoredErasures
         return (records, names.Length == 0 ? "" : $"; these foreign keys may refer to erased rows, and are not valid: {names}");
     }
 
-    private static (ImmutableArray<ErasedTable> Tables, GeoError? Error) Choose(TenantTables saved, List<RestoredTable> restored)
+    private static string Describe(ImmutableArray<ErasedTable> tables) =>
+        string.Join(' ', tables.Select(static table => $"{table.Id}:{table.Parent}:{string.Join(',', table.ColumnIds)}"));
+
+    private static (ImmutableArray<ErasedTable> Tables, GeoError? Error) Choose(
+        ImmutableArray<ErasedTable> all, BackupManifest manifest, List<RestoredTable> restored)
     {
-        var (all, chosen, positions) = (ErasureRules.TablesOf(saved), new List<ErasedTable>(), new Dictionary<int, int> { [-1] = -1 });
+        var (chosen, positions) = (new List<ErasedTable>(), new Dictionary<int, int> { [-1] = -1 });
         foreach (var (i, erased) in all.Index())
         {
             if (restored.Find(one => one.Original.Id == erased.Id) is not { } table)
@@ -66,10 +58,11 @@ internal static class RestoredErasures
 
             if (!positions.TryGetValue(erased.Parent, out var parent))
             {
+                var needed = manifest.Tables.FirstOrDefault(one => one.DecodeTable().Id == all[erased.Parent].Id)?.Name;
                 return ([], new(
                     GeoErrorKind.Unprocessable, "erasure-needs-parent",
-                    $"rows of {saved.All[i].Spec.Name} were erased after this backup, and only {saved.All[erased.Parent].Spec.Name} shows "
-                    + "which; restore that table too", "tables"));
+                    $"rows of {table.Original.Spec.Name} were erased after this backup, and only {needed} shows which; "
+                    + "restore that table too", "tables"));
             }
 
             positions[i] = chosen.Count;

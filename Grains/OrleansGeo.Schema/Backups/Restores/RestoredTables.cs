@@ -64,6 +64,7 @@ internal static class RestoredTables
             Earlier = [],
             FormerNames = [],
             Lineage = null,
+            Origins = [],
             LoadedAt = HlcTimestamp.Zero,
             Successor = 0,
         };

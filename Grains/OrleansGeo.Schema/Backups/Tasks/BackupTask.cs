@@ -50,10 +50,10 @@ internal abstract record BackupTask
 
     public sealed record WriteManifest(BackupManifest Manifest) : BackupTask;
 
-    /// <summary>Adds the keys of an erasure to a backup, unless that was deleted.</summary>
-    public sealed record WriteErasure(string Folder, string Operation, ErasedKeys Keys) : BackupTask;
+    /// <summary>Adds the note of an erasure to a backup, unless that was deleted.</summary>
+    public sealed record WriteErasure(string Folder, string Operation, ErasureNote Note) : BackupTask;
 
-    /// <summary>Reads the keys of all erasures since a backup.</summary>
+    /// <summary>Reads the notes of all erasures since a backup.</summary>
     public sealed record ReadErasures(string Folder) : BackupTask;
 
     /// <summary>Deletes the manifest in a folder, or all its files.</summary>
@@ -132,7 +132,7 @@ internal sealed record TaskResult(PartProgress Progress, TaskProblem Problem = T
     public ImmutableArray<StoredBackup> Backups { get; init; } = [];
 
     /// <summary>The result of <see cref="BackupTask.ReadErasures"/>.</summary>
-    public ErasedKeys[]? Erasures { get; init; }
+    public ErasureNote[]? Erasures { get; init; }
 
     /// <summary>True if the task is delayed only because it still runs. The same node gives its result to a repetition.</summary>
     public bool IsRunning { get; init; }

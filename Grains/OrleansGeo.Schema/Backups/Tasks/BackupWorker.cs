@@ -107,7 +107,7 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, Ca
         BackupTask.CheckParts check => CheckAsync(location, check.Parts),
         BackupTask.WriteManifest write =>
             OpenAsync(location, write.Manifest.Backup.Folder, folder => folder.WriteManifestAsync(write.Manifest)),
-        BackupTask.WriteErasure write => new BackupFolder(location, write.Folder).WriteErasureAsync(write.Operation, write.Keys),
+        BackupTask.WriteErasure write => new BackupFolder(location, write.Folder).WriteErasureAsync(write.Operation, write.Note),
         BackupTask.Delete delete => DeleteAsync(run, new(location, delete.Folder), delete.IsManifestOnly),
         BackupTask.Export export => OpenAsync(location, export.Folder, folder => _export.RunAsync(run, folder, export)),
         BackupTask.Verify verify => PartRestore.VerifyAsync(run, new(location, verify.Folder)),

@@ -38,7 +38,10 @@ internal sealed class TaskSender(GatewayServices core)
         var (self, turn, nodes) = (core.Host.Self, _turn++, core.View.Nodes.Values.ToArray());
         home = PlantedBug.Is(BugIgnoresHome) ? null : home;
         var within = home?.Within.Where(region => nodes.Any(node => node.Region == region)).ToArray() ?? [];
-        NodeRecord[] allowed = [.. nodes.Where(node => within.Length == 0 || within.Contains(node.Region))];
+
+        // Nodes of the previous release do not know this task.
+        var older = task is BackupTask.ReadErasures ? core.Host.OlderNodes() : [];
+        NodeRecord[] allowed = [.. nodes.Where(node => (within.Length == 0 || within.Contains(node.Region)) && !older.Contains(node.Name))];
         NodeRecord[] live =
         [
             .. allowed.Where(node => core.Host.IsLive(node.Id)).OrderBy(node => node.Id != running)

@@ -95,6 +95,7 @@ internal static class Successors
             Partitions = [.. empty.Partitions, .. left.Select(region => new TablePartition(next++, region) { TakesRows = false })],
             IndexStates = [.. spec.Indexes.Select(_ => new IndexState(next++, IndexPhase.Ready))],
             FormerNames = table.FormerNames,
+            Origins = table.Origins,
             SchemaVersion = table.SchemaVersion + 1,
 
             // Others never see a successor that its own transaction replaces.
