@@ -87,7 +87,8 @@ internal sealed class OperationServices
     private ErasureJob AddTenants(GatewayServices core, RowServices rows, CatalogCommit commit, RequestHandlers handlers)
     {
         var erasure = new ErasureJob(core, rows, commit, Backups.Erasures);
-        new TenantRequests(core, rows, Backups.Erasures.ListAsync).AddTo(handlers);
+        new TenantRequests(core, rows, Backups.Erasures.ListAsync, (scope, tenant) => new ErasureGuard(core, commit, scope, tenant))
+            .AddTo(handlers);
         handlers.Add("erase-rows", (RequestState scope, EraseRows request) =>
             _operations.AnswerAsync(scope, erasure.BeginAsync(scope, request)));
         return erasure;

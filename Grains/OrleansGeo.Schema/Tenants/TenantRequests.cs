@@ -8,7 +8,8 @@ internal delegate Task<(ImmutableArray<KeptBackup> Backups, ImmutableArray<strin
     RequestState scope, string database);
 
 /// <summary>Executes the requests about one tenant.</summary>
-internal sealed class TenantRequests(GatewayServices core, RowServices rows, BackupListing listBackups)
+internal sealed class TenantRequests(
+    GatewayServices core, RowServices rows, BackupListing listBackups, Func<RequestState, Tenant, IRestoreGuard> newGuard)
 {
     public void AddTo(RequestHandlers handlers)
     {
@@ -85,7 +86,7 @@ internal sealed class TenantRequests(GatewayServices core, RowServices rows, Bac
 
         for (var round = 0; ; round++)
         {
-            var result = await new TenantRestore(core, rows, scope, tenant).RunAsync(at);
+            var result = await new TenantRestore(core, rows, scope, tenant, newGuard(scope, tenant)).RunAsync(at);
             if (result.Error?.Kind != GeoErrorKind.Conflict || scope.IsOver)
             {
                 return result;

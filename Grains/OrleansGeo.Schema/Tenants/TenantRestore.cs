@@ -3,11 +3,21 @@ using OrleansGeo.Reports;
 
 namespace OrleansGeo.Schema.Tenants;
 
+/// <summary>Keeps one attempt of a restore from undoing an erasure.</summary>
+internal interface IRestoreGuard
+{
+    /// <summary>Returns null unless an erasure may cover one of the rows that the tenant is to have.</summary>
+    Task<GeoError?> CheckAsync(IReadOnlyCollection<(long Table, Key Name)> rows);
+
+    /// <summary>Call it after the commit of inserts. Returns null unless an erasure of the rows has begun meanwhile.</summary>
+    Task<GeoError?> RecheckAsync(IReadOnlyCollection<(long Table, Key Name)> rows, HlcTimestamp committed);
+}
+
 /// <summary>
 /// One attempt to give a tenant the rows of an earlier timestamp. It compares both states, and writes the differences in one transaction.
 /// The tenant stays in its present region.
 /// </summary>
-internal sealed class TenantRestore(GatewayServices core, RowServices rows, RequestState scope, Tenant tenant)
+internal sealed class TenantRestore(GatewayServices core, RowServices rows, RequestState scope, Tenant tenant, IRestoreGuard guard)
 {
     /// <summary>Test builds only: the action of a foreign key may change the rows of other tenants.</summary>
     public const string BugTouchesOthers = "tenant-restore.touches-others";
@@ -26,6 +36,7 @@ internal sealed class TenantRestore(GatewayServices core, RowServices rows, Requ
         error ??= then > now ? FutureTimestamps.OfRead(core.Host, then, "at") : tenant.Tables.CheckPast(then);
         error ??= await new TenantWalk(core, rows, tenant, now).ReadAllAsync(scope, AddPresent);
         error ??= await new TenantWalk(core, rows, tenant, then).ReadAllAsync(scope, AddEarlier);
+        error ??= await guard.CheckAsync(_kept);
         error ??= _kept.Count > 0 ? null : new(
             GeoErrorKind.NotFound, "tenant-not-found", $"the tenant had no rows at {then}; nothing was changed", "at");
         var deletions = new List<StepWrite>();
@@ -48,6 +59,11 @@ internal sealed class TenantRestore(GatewayServices core, RowServices rows, Requ
         }
 
         var (made, inserted) = (await transaction.CommitAsync(), _writes.Count(static write => write.Write.Kind == WriteKind.Insert));
+        if (made.IsOk && inserted > 0 && await guard.RecheckAsync(_kept, made.Value.CommitTimestamp) is { } erasing)
+        {
+            return scope.Fail<RestoredTenant>(erasing);
+        }
+
         return made.IsOk
             ? scope.Ok(new RestoredTenant(made.Value.CommitTimestamp.ToString(), inserted, _writes.Count - inserted, deletions.Count))
             : scope.Fail<RestoredTenant>(made.Error);

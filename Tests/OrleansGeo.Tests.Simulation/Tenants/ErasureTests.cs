@@ -122,6 +122,53 @@ public sealed class ErasureTests
 
     [Fact]
     [Long]
+    public void A_tenant_cannot_be_restored_while_it_is_being_erased()
+    {
+        var before = _story.Now();
+        _story.Run("DELETE FROM log");
+        var erasure = _story.BeginErasure();
+        _story.AwaitActivity(erasure, "waiting 72 seconds");
+
+        Assert.Equal("erasure-running", _story.Restore(First, before).Error?.Code);
+        Assert.Equal("erasure-running", Host.Ask(Europe, store =>
+            store.RestoreTenantAsync(NameOf("log"), [Datum.FromInt64(1)], before, SqlHost.Patient, default)).Error?.Code);
+        Assert.Equal(1, Ok(_story.Restore(Other, before)).Inserted);
+
+        _story.End(erasure);
+        _story.AssertErased();
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(ErasureGuard.BugChecksOnce, "Assert.Equal() Failure")]
+    public void A_restore_that_races_with_the_beginning_of_an_erasure_does_not_undo_it()
+    {
+        _story.Run("INSERT INTO tenants SELECT 'racing ' || i FROM generate_series(0, 11) i");
+        var before = _story.Now();
+        _story.Run("DELETE FROM tenants WHERE id LIKE 'racing%'");
+        var store = Host.StoreOf(new(Europe))!;
+
+        for (var i = 0; i < 12; i++)
+        {
+            // The erasure begins from 0.6 seconds before the restore to 0.5 seconds after it.
+            var key = KeyOf($"racing {i}");
+            Func<Task<GeoError?>>[] requests =
+            [
+                async () => (await store.RestoreTenantAsync(Root, key, before, SqlHost.Patient, default)).Error,
+                async () => (await store.EraseRowsAsync(Root, [key], SqlHost.Patient, default)).Error,
+            ];
+            var first = Host.World.RunTask(Host.Cluster.Driver, () => Task.FromResult(requests[i < 6 ? 1 : 0]()), 1_000_000);
+            Host.RunFor(100 * Math.Abs(i - 6));
+            var errors = Host.World.RunTask(Host.Cluster.Driver, () => Task.WhenAll(first, requests[i < 6 ? 0 : 1]()), 60_000_000);
+            Assert.All(errors, static error => Assert.True(error?.Code is null or "erasure-running", error?.ToString()));
+        }
+
+        _story.EndErasures();
+        Assert.Equal("", _story.Dump("racing"));
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(ErasureSearch.BugErasesSuccessor, "Assert.Equal() Failure")]
     public void A_key_that_is_used_again_is_kept_also_when_another_node_takes_over()
     {
