@@ -35,6 +35,12 @@ internal sealed class NodeErasures(Node node)
             check = _checks[(request.Seal, request.Purges)] = new();
         }
 
+        // The followers of an idle range would not learn that their leader has removed the record of an aborted transaction.
+        foreach (var replica in node.Replicas.Values)
+        {
+            replica.AnnounceCommits();
+        }
+
         // In a range with a witness, the other nodes can shorten their logs only if the leader allows it.
         foreach (var replica in node.Replicas.Values.Where(static one => one.Leads && one.Log.Core.KeepsLogForVoters))
         {
