@@ -115,8 +115,12 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         var need = result.Erasures is [_, ..] ? "rows were erased after this backup, and a restore must erase them again"
             : result.Problem == TaskProblem.NoLocation ? "a node with the location must look for erasures in this backup"
             : null;
-        var early = need is null ? null : await core.RequireVersionAsync(scope, ClusterVersion.Fourth, need, "backup");
-        return ([.. result.Erasures ?? []], early ?? ErrorOf(result));
+        if (need is not null && await core.RequireVersionAsync(scope, ClusterVersion.Fourth, need, "backup") is { } early)
+        {
+            return ([], early);
+        }
+
+        return ([.. result.Erasures ?? []], ErrorOf(result));
     }
 
     /// <summary>Returns the newest valid manifest of the backups with a name. A backup that it needs may be missing.</summary>

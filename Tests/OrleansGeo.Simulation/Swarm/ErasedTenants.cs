@@ -10,10 +10,15 @@ internal sealed class ErasedTenants : SwarmFeature
 {
     private const string Erased = "tenants erased";
     private const string Restored = "tenants restored";
+    private const string Reported = "reports of tenants";
     private const string Database = "erasing";
     private const string Gone = "GONE!";
     private const string Kept = "kept";
     private const int Users = 4;
+    private const string ReadKept = $"""
+        SELECT string_agg(concat_ws(' ', t.id, name, email, title), ', ' ORDER BY email, title) FROM tenants t
+        LEFT JOIN users u ON tenant = t.id LEFT JOIN notes ON author = u.id WHERE t.id = '{Kept}'
+        """;
 
     private static readonly TableRef s_table = new(Database, "tenants");
 
@@ -26,7 +31,7 @@ internal sealed class ErasedTenants : SwarmFeature
 
     public override ulong FirstSeed => 14_000_001;
 
-    public override IEnumerable<string> Events => [Erased, Restored];
+    public override IEnumerable<string> Events => [Erased, Restored, Reported];
 
     // A table must keep the versions from the beginning of its erasure, and the swarm keeps them only for seconds.
     public override SimRunOptions? Configure(SimRunOptions options) =>
@@ -146,7 +151,26 @@ internal sealed class ErasedTenants : SwarmFeature
         }
         else if (IsSqlDone(await AskSqlAsync(Database, new(AnyWrite(Kept), [])), "a write"))
         {
+            await ReportAsync();
             _history.Add(await ReadKeptAsync(ReadBound.Strong));
+        }
+    }
+
+    // Its snapshot has waited only for one region, and must still have the last write.
+    private async Task ReportAsync()
+    {
+        if (ConnectToAnyNode(Database) is not { } connection)
+        {
+            return;
+        }
+
+        var report = await connection.QueryAsync("BEGIN READ ONLY; SELECT FROM tenants WHERE region = gateway_region() AND name = ''");
+        report = report.Error is null ? await connection.QueryAsync(ReadKept) : report;
+        await connection.CloseAsync();
+        if (report.Error is null)
+        {
+            Run.World.Count(Reported);
+            await CompareAsync(ReadBound.Strong, report.Text, "a report has missed a commit");
         }
     }
 
@@ -160,10 +184,7 @@ internal sealed class ErasedTenants : SwarmFeature
 
     private async Task<(HlcTimestamp At, string Rows)> ReadKeptAsync(ReadBound bound)
     {
-        var sql = new SqlText($"""
-            SELECT concat_ws(' ', name, email, title) FROM tenants t
-            LEFT JOIN users u ON tenant = t.id LEFT JOIN notes ON author = u.id WHERE t.id = '{Kept}' ORDER BY 1
-            """, []);
+        var sql = new SqlText(ReadKept, []);
         var answer = await AskAsync((store, options) => store.ExecuteSqlAsync(Database, sql, bound, options, default));
         if (!answer.IsOk)
         {
@@ -171,6 +192,6 @@ internal sealed class ErasedTenants : SwarmFeature
             return default;
         }
 
-        return (answer.Meta.ReadTimestamp!.Value, string.Join(", ", answer.Value.Items[0].Rows.Select(static row => row[0].AsString())));
+        return (answer.Meta.ReadTimestamp!.Value, answer.Value.Items[0].Rows[0][0].AsString());
     }
 }
