@@ -42,6 +42,7 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         }
     }
 
+    /// <summary>Returns the notes that erasures have added.</summary>
     /// <exception cref="BackupTaskException">A file is damaged.</exception>
     public async Task<ErasureNote[]> ReadErasuresAsync()
     {

@@ -174,8 +174,8 @@ internal sealed class RestoreJob(string kind, GatewayServices core, RowServices 
         foreach (var (position, result) in chosen.Zip(results))
         {
             var part = parts[position];
-            var rows = part is { Folder: null, Original: null } ? 0 : result.Progress.Rows - part.Progress.Rows;
-            job = job with { Examined = job.Examined + rows, RangesDone = job.RangesDone + (result.Progress.IsDone ? 1 : 0) };
+            var added = part is { Folder: null, Original: null } ? 0 : result.Progress.Rows - part.Progress.Rows;
+            job = job with { Examined = job.Examined + added, RangesDone = job.RangesDone + (result.Progress.IsDone ? 1 : 0) };
             parts[position] = part with { Progress = result.Progress };
         }
 
