@@ -15,12 +15,14 @@ public sealed class TenantPageTests(BrowserFixture browser)
             CREATE TABLE clubs (id text PRIMARY KEY) LOCALITY REGIONAL BY ROW;
             CREATE TABLE members (id int PRIMARY KEY, club text REFERENCES clubs) LOCALITY REGIONAL BY ROW FOLLOWS clubs (club)
             """);
-        await browser.QueryAsync("INSERT INTO clubs VALUES ('<b>', 'us-east1'); INSERT INTO members VALUES (1, '<b>')", "clubs");
+        await browser.QueryAsync(
+            "INSERT INTO clubs (id, region) VALUES ('<b>', 'us-east1'); INSERT INTO members VALUES (1, '<b>')",
+            "clubs");
 
         await window.GoAsync("tenant/clubs/clubs");
         await page.GetByLabel("id", new() { Exact = true }).FillAsync("<b>");
         await window.Button("Show").ClickAsync();
-        await Assertions.Expect(page.Locator("h1")).ToHaveTextAsync("Tenant <b> of clubs");
+        await Assertions.Expect(page.Locator(".lead h1")).ToHaveTextAsync("Tenant <b> of clubs");
         await window.Link("Move").ClickAsync();
         await page.GetByLabel("To the region").SelectOptionAsync("europe-west1");
         await window.Button("Move").ClickAsync();
