@@ -103,7 +103,8 @@ internal sealed class ErasureRun
         var (seal, partitions) = (Core.Host.NextTimestamp(), ListPartitions());
         var partitionMax = Core.View.TablesByPartition.Keys.Max();
         await _calls.EraseAsync([.. partitions.Select(static id => TableKeys.Span(id))], new(search.At) { Seal = seal });
-        return _state.WithRemains(removal.FindRemains()) with
+        var view = Core.View;
+        return _state.WithRemains(await Core.Host.ScanBesideAsync(() => removal.FindRemains(view).ToArray())) with
         {
             Stage = ErasureStage.Settling,
             DeletedAt = search.At,

@@ -30,8 +30,6 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search, H
     // The removed entries, in the first partition of their table.
     private readonly HashSet<Key> _entryNames = [];
 
-    private SystemView View => calls.Core.View;
-
     /// <summary>Finds the entries and records.</summary>
     /// <param name="partitions">All partitions of the database. The answer of a statement is recorded in any table that it writes.</param>
     public async Task PlanAsync(IEnumerable<long> partitions)
@@ -78,7 +76,7 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search, H
     }
 
     /// <summary>Describes what cannot be removed.</summary>
-    public IEnumerable<string> FindRemains()
+    public IEnumerable<string> FindRemains(SystemView view)
     {
         foreach (var found in search.Tables.Where(found => ParentOf(found)?.Threshold > ThresholdFor(found)))
         {
@@ -86,10 +84,10 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search, H
                 + "versions of rows whose parents are no longer known";
         }
 
-        foreach (var range in View.RangesByStart.Values.Where(range => TableKeys.IndexPrefixLength(range.Span.Start.Span) > 0))
+        foreach (var range in view.RangesByStart.Values)
         {
             if (search.Tables.Find(one => one.Table.HomeOf(range.PartitionId) is not null) is { } found
-                && IsErased(range.Span.Start, found))
+                && range.Span.Start != TableKeys.Span(range.PartitionId).Start && BeginsErasedKey(range.Span.Start, found))
             {
                 yield return $"the range {range.Id.Value} of {found.Table.Spec.Name} begins at an erased key, which all nodes store";
             }
@@ -116,6 +114,15 @@ internal sealed class HistoryRemoval(ErasureCalls calls, ErasureSearch search, H
     private bool IsErased(Key key, FoundRows found) => IndexOf(key) == TableKeys.PrimaryIndex
         ? found.IsLastErased(TenantTables.NameOf(key))
         : _entryNames.Contains(NameOfEntry(key, found)) || _formerIndexes.Exists(span => span.Contains(key));
+
+    // The bound of a range may have only the first values of a key.
+    private bool BeginsErasedKey(Key bound, FoundRows found)
+    {
+        var isOfRow = IndexOf(bound) == TableKeys.PrimaryIndex;
+        var start = isOfRow ? TenantTables.NameOf(bound) : NameOfEntry(bound, found);
+        return bound.Length > TableKeys.IndexPrefixLength(bound.Span) && (IsErased(bound, found)
+            || (isOfRow ? found.Lives.Keys.Where(found.IsLastErased) : _entryNames).Any(name => name.Span.StartsWith(start.Span)));
+    }
 
     private async Task FindEntriesAsync(FoundRows found, long partition)
     {

@@ -387,6 +387,22 @@ public sealed class ErasureTests
         _story.AssertErased();
     }
 
+    // The ids of later partitions have two bytes.
+    [Fact]
+    [Long]
+    public void It_names_a_range_that_begins_with_an_erased_value_in_a_cluster_with_many_tables()
+    {
+        _story.Run(string.Concat(Enumerable.Range(0, 90).Select(static i => $"CREATE TABLE t{i} (id int) LOCALITY REGIONAL BY ROW;")));
+        foreach (var range in _story.Backups.Do(static (store, options) => store.ListRangesAsync(NameOf("notes"), options, default)).Items)
+        {
+            _story.Backups.Try((store, options) => store.SplitRangeAsync(range.Id, [Datum.FromInt64(11)], options, default));
+        }
+
+        var remains = _story.End(_story.BeginErasure()).Erasure!.Remains;
+
+        Assert.Equal(3, remains.Count(static text => text.Contains("of notes begins at an erased key", StringComparison.Ordinal)));
+    }
+
     [Fact]
     [Long]
     public void Rows_that_are_kept_for_an_undo_must_be_purged_first()
