@@ -562,8 +562,9 @@ main() {
       need_sdk
       "command_$command" "$@"
       ;;
-    db | table | row | scan | count | sql | changes | txn | import | export | backup | explain | nodes | ranges | survival | ops | watch \
-      | status | sessions | statements | advice | sizes | debug-bundle | verify-replicas | move | profile | completion | complete)
+    db | table | row | tenant | scan | count | sql | changes | txn | import | export | backup | explain | nodes | ranges | survival \
+      | ops | watch | status | sessions | statements | advice | sizes | debug-bundle | verify-replicas | move \
+      | profile | completion | complete)
       run_client "$command" "$@"
       ;;
     *)
