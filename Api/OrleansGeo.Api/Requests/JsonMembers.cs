@@ -153,9 +153,9 @@ internal sealed class JsonMembers
     }
 
     /// <summary>Returns a member that must be a version or an RFC 3339 time; null if it is missing or null.</summary>
-    public HlcTimestamp? Timestamp(string name)
+    public HlcTimestamp? Timestamp(string name, bool required = false)
     {
-        if (Text(name) is not { } text)
+        if (Text(name, required) is not { } text)
         {
             return null;
         }

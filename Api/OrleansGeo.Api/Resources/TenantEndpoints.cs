@@ -61,8 +61,7 @@ internal static class TenantEndpoints
         WithTableAsync(new(db, table), http, store, info => JsonBody.ExecuteAsync(http, body => ReadKeys(body, info), async keys =>
             Answer.Accepted(http, await store.EraseRowsAsync(new(db, table), keys, http.Options(), http.RequestAborted))));
 
-    private static HlcTimestamp ReadMoment(JsonMembers body) =>
-        body.Element("at", required: true) is null ? default : body.Timestamp("at") ?? default;
+    private static HlcTimestamp ReadMoment(JsonMembers body) => body.Timestamp("at", required: true) ?? default;
 
     private static ImmutableArray<ImmutableArray<Datum>> ReadKeys(JsonMembers body, TableInfo table) =>
     [

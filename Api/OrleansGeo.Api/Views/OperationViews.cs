@@ -61,7 +61,7 @@ internal sealed record OperationView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTime? AsOfTime { get; init; }
 
-    /// <summary>What an erasure has not removed; left out until it is done, and for other operations.</summary>
+    /// <summary>The places that may still have erased values. Only a finished erasure has this member.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Reports.ErasureReport? Erasure { get; init; }
 

@@ -17,10 +17,13 @@ internal sealed class TenantCommands(CommandFactory cli)
         new("KEY") { Description = "the primary key; one argument for each key column", Arity = ArgumentArity.OneOrMore };
 
     /// <summary>Creates <c>geo tenant</c>.</summary>
-    public static Command Make(CommandFactory cli) => CommandFactory.Group(
-        "tenant", "a row with all rows that follow it: show, move, export, follow, restore or erase it",
-        new TenantCommands(cli).Show(), new TenantCommands(cli).Move(), new TenantCommands(cli).Export(), new TenantCommands(cli).Follow(),
-        new TenantCommands(cli).Restore(), new TenantCommands(cli).Erase());
+    public static Command Make(CommandFactory cli)
+    {
+        var commands = new TenantCommands(cli);
+        return CommandFactory.Group(
+            "tenant", "a row with all rows that follow it: show, move, export, follow, restore or erase it",
+            commands.Show(), commands.Move(), commands.Export(), commands.Follow(), commands.Restore(), commands.Erase());
+    }
 
     /// <summary>Creates the command that erases a row and its followers.</summary>
     public Command Erase()

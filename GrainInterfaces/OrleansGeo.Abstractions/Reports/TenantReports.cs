@@ -2,7 +2,7 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Reports;
 
-/// <summary>What a tenant has, and where it is stored.</summary>
+/// <summary>The sizes of the tables of a tenant, and the nodes and backups that store its rows.</summary>
 /// <param name="Cluster">The id of the cluster.</param>
 /// <param name="Database">The database.</param>
 /// <param name="Table">The table of the tenants.</param>
@@ -36,7 +36,7 @@ internal sealed record TenantNode(string Node, string Region, string Zone, strin
 [Encoded]
 internal sealed record KeptBackup(string Location, string Name, string Time, ImmutableArray<string> OtherLocations);
 
-/// <summary>What an erasure has not removed.</summary>
+/// <summary>The backups and other places that may still have values after an erasure.</summary>
 /// <param name="Backups">The backups that may still have the rows. A restore erases them again.</param>
 /// <param name="Remains">Other places that may have some of their values, each with its reason. Usually there is none.</param>
 [Encoded]

@@ -12,7 +12,7 @@ internal readonly record struct FeedTable(TableDescriptor Table, HlcTimestamp? D
 internal sealed record WindowTables(string Name, TableDescriptor Table, TableDescriptor? Replaced)
 {
     /// <summary>Returns the table of a stored row.</summary>
-    public TableDescriptor Of(FoundValue row) => Replaced?.HomeOf(TableKeys.TableOf(row.Key.Span)) is null ? Table : Replaced;
+    public TableDescriptor Of(FoundValue row) => Replaced?.HomeOf(row.Key) is null ? Table : Replaced;
 }
 
 /// <summary>The tables of a change feed, as a view of the catalog has them.</summary>

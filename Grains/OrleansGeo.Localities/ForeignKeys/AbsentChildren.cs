@@ -75,7 +75,7 @@ internal sealed record AbsentChildren(ForeignKey Key, RowIndex? Index, KeySpan[]
     private bool IsChild(FoundValue stored)
     {
         var layout = RowLayout.Of(Key.Child);
-        var row = Index?.Decode(stored.Key, stored.Value) ?? layout.Decode(RowMapper.KeyOf(stored.Key).AsSpan(), stored.Key, stored.Value);
+        var row = Index?.Decode(stored.Key, stored.Value) ?? layout.Decode(stored);
         foreach (var position in Key.Columns)
         {
             row[position] = DatumWidening.To(layout.Column(position).Type, row[position]);

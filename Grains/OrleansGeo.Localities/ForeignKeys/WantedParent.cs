@@ -14,10 +14,7 @@ internal sealed record WantedParent(ForeignKey Key, Datum[] Values, int Cause)
         Array.Exists(values, static value => value.IsNull) ? null : new(key, key.WithoutPadding(values), Cause: 0);
 
     /// <summary>Returns the region of one of the <see cref="Places"/>.</summary>
-    public string RegionOf(Key place) => Key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span))!;
-
-    /// <summary>Returns the one of the <see cref="Places"/> that is in a region, or null.</summary>
-    public Key? PlaceIn(string region) => Places.Where(place => RegionOf(place) == region).Cast<Key?>().FirstOrDefault();
+    public string RegionOf(Key place) => Key.Parent.Table.HomeOf(place)!;
 
     /// <summary>Returns the parents of the rows that name new ones, each once; null if the record of a table is outdated.</summary>
     /// <param name="view">The catalog.</param>

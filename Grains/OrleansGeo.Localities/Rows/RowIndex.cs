@@ -147,7 +147,7 @@ internal sealed class RowIndex
 
     /// <summary>Does the same for a stored row.</summary>
     public RowViolation? TryNewEntry(FoundValue row, out IndexEntry? entry) =>
-        TryNewEntry(DecodeRow(row), TableKeys.TableOf(row.Key.Span), out entry);
+        TryNewEntry(_layout.Decode(row), TableKeys.TableOf(row.Key.Span), out entry);
 
     /// <summary>
     /// Returns the entry of an existing row, given by position, in a partition; null if it has none. An expression can fail only for a row
@@ -157,7 +157,7 @@ internal sealed class RowIndex
         TryEntry(row, partition, IndexExpressions.StoredWorkBytesMax, out var entry) is null ? entry : null;
 
     /// <summary>Does the same for a stored row.</summary>
-    public IndexEntry? EntryOf(FoundValue row) => EntryOf(DecodeRow(row), TableKeys.TableOf(row.Key.Span));
+    public IndexEntry? EntryOf(FoundValue row) => EntryOf(_layout.Decode(row), TableKeys.TableOf(row.Key.Span));
 
     /// <summary>Returns all places where a row with the same values may have its entry, including the place of this entry.</summary>
     public ImmutableArray<Key> PlacesOf(IndexEntry entry) => entry.IsSole && !IsUniqueInPartition && _layout.Regions is { } regions
@@ -290,8 +290,6 @@ internal sealed class RowIndex
 
     private static bool KeepsSpelling(StoredType type) =>
         type is { Storage: DatumType.Decimal } or { IsDeclared: true, HasSpellings: true };
-
-    private Datum[] DecodeRow(FoundValue row) => _layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value);
 
     private RowViolation? TryEntry(ReadOnlySpan<Datum> row, long partition, long workBytesMax, out IndexEntry? entry)
     {

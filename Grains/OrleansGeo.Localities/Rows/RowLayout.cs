@@ -242,6 +242,9 @@ internal sealed class RowLayout
         return row;
     }
 
+    /// <inheritdoc cref="Decode(ReadOnlySpan{Datum}, Key, ReadOnlySpan{byte})"/>
+    public Datum[] Decode(FoundValue row) => Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value);
+
     /// <summary>Does the same without the region, unless that is part of the key.</summary>
     public Datum[] Decode(ReadOnlySpan<Datum> key, ReadOnlySpan<byte> value)
     {

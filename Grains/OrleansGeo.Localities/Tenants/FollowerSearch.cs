@@ -36,7 +36,7 @@ internal sealed record FollowerSearch(string From, string To, LostParent[] Paren
         string[] homes =
         [
             .. key.Parent.PlacesOf(parent.Values).Where(writes.ContainsKey)
-                .Select(place => key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span))!),
+                .Select(place => key.Parent.Table.HomeOf(place)!),
         ];
         var mayHaveOrphans = isNew && key.Spec.IsFollowing && !(isRandom && key.Parent.Index is null)
             && FollowingKeys.MayHaveOrphans(key.Child.Spec) && !PlantedBug.Is(BugLeavesOrphans);

@@ -68,7 +68,7 @@ internal sealed class TenantReads(GatewayServices core, OpenReads reads, Transac
 
         string? FindOnlyRegion() => parents
             .Select(parent => key.Parent.PlacesOf(parent.Values).Where(transaction.Writes.ContainsKey).ToArray())
-            .Select(places => places is [var place] ? key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span)) : null)
+            .Select(places => places is [var place] ? key.Parent.Table.HomeOf(place) : null)
             .Distinct().ToList() is [var only] ? only : null;
     }
 

@@ -31,7 +31,7 @@ internal sealed record TenantWrite(RowEffect Effect, bool HasRandomKey, bool Nam
 
     /// <summary>Does the same for any row that the transaction has written and not deleted.</summary>
     public static string RegionOf(RowLocations row, WriteBuffer writes) =>
-        row.Table.HomeOf(TableKeys.TableOf(row.Places.First(place => writes.Find(place)?.Value is not null).Span))!;
+        row.Table.HomeOf(row.Places.First(place => writes.Find(place)?.Value is not null))!;
 
     private Datum RegionIn(Datum[] row) => row[RowLayout.Of(Table).Regions!.Position];
 }

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>What <see cref="RangeOperation.ReadHistory"/> returns.</summary>
+/// <summary>The kinds of data that <see cref="RangeOperation.ReadHistory"/> can return.</summary>
 internal enum HistoryKind : byte
 {
     /// <summary>All versions, also deletions.</summary>
@@ -54,7 +54,7 @@ internal closed partial record RangeOperation
     /// <param name="Span">The keys.</param>
     /// <param name="From">The <see cref="RangeOutcome.History.From"/> of the previous answer, or null.</param>
     /// <param name="At">Later versions are left out. A replica that may still get an earlier one answers that it is too fresh.</param>
-    /// <param name="Kind">What to return.</param>
+    /// <param name="Kind">The kind of data to return.</param>
     [Encoded(231)]
     public sealed record ReadHistory(KeySpan Span, byte[]? From, HlcTimestamp At, HistoryKind Kind) : RangeOperation;
 

@@ -20,7 +20,7 @@ internal sealed class ErasureCalls(GatewayServices core, OperationRecord operati
 
     public GatewayServices Core => core;
 
-    /// <summary>What the work is doing.</summary>
+    /// <summary>The current step, as the operation shows it to users.</summary>
     public string Activity { get; set; } = "";
 
     /// <summary>The reason why the current call has not succeeded yet, or null.</summary>

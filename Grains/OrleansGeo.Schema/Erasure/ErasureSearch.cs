@@ -38,7 +38,7 @@ internal sealed class FoundRows(ErasedTable erased, TableDescriptor table)
 
     /// <summary>Returns the encoded key of the parent of a row; null without one. In the first table, it is its own key.</summary>
     public Key? ParentOf(FoundValue row) => erased.ColumnIds.IsEmpty ? TenantTables.NameOf(row.Key)
-        : RowReferences.ValuesOf(TenantTables.Decode(table, row), _columns) is not { } values ? null
+        : RowReferences.ValuesOf(RowLayout.Of(table).Decode(row), _columns) is not { } values ? null
         : RowReferences.NameOf([
             .. values.Select((value, i) =>
                 erased.PaddedIds.Contains(erased.ColumnIds[i]) ? Datum.FromString(value.AsString().TrimEnd(' ')) : value),
@@ -47,8 +47,8 @@ internal sealed class FoundRows(ErasedTable erased, TableDescriptor table)
 
 /// <summary>
 /// Finds the rows of an erasure among all stored versions of its tables, parents first. It uses no index, because the rows may have been
-/// deleted long ago, and it needs no key but the hashes. A row belongs to the tenant that it had last. For a deleted row,
-/// that is the tenant that its parent had at the deletion.
+/// deleted long ago, and it needs no key but the hashes. A row belongs to its last tenant. A deleted row belongs to the
+/// tenant of its parent at the time of the deletion.
 /// </summary>
 internal sealed class ErasureSearch(ErasureCalls calls, ErasureState state, HlcTimestamp begun, HlcTimestamp at)
 {

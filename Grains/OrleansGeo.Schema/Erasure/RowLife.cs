@@ -1,6 +1,6 @@
 namespace OrleansGeo.Schema.Erasure;
 
-/// <summary>What an erasure needs to know about one stored version of a row.</summary>
+/// <summary>One stored version of a row, with the key of its parent instead of its value.</summary>
 /// <param name="Place">Its stored key.</param>
 /// <param name="At">Its timestamp.</param>
 /// <param name="IsDeletion">True if it has no value.</param>

@@ -191,7 +191,7 @@ internal sealed class RowDeletionJob(
         return (deleted, next, null);
 
         bool IsWanted(FoundValue row, HlcTimestamp at) => PlantedBug.Is(BugNoRecheck)
-            || filter.Matches(layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value));
+            || filter.Matches(layout.Decode(row));
     }
 
     // This node's view may be old, and a read of rows may be delayed. If the record is unchanged after the rows were read, none of them was

@@ -109,7 +109,7 @@ internal sealed class JobWaits(GatewayServices core, LockHolder? waiter)
 
     private bool IsWaiterInTheWay(TableDescriptor table, Needs needs) => waiter is not null
         && (needs.Fences.Any(fence => waiter.Tables?.Find(fence.Table)?.VersionInRequests < fence.Fence)
-            || (needs.LocksRows && waiter.Locks.All.Any(one => table.HomeOf(TableKeys.TableOf(one.Key.Span)) is not null)));
+            || (needs.LocksRows && waiter.Locks.All.Any(one => table.HomeOf(one.Key) is not null)));
 
     /// <summary>The conditions under which the jobs of a table can end.</summary>
     /// <param name="Fences">No transaction may use an older version of these tables.</param>

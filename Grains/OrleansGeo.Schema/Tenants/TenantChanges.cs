@@ -99,7 +99,7 @@ internal sealed class TenantChanges(GatewayServices core, RowServices rows, Requ
         foreach (var one in candidates)
         {
             var row = byName.GetValueOrDefault(RowReferences.NameOf(one.Key!.Value.AsSpan()));
-            (one.Table, one.Key) = (key.Parent.Table, row is null ? null : TenantTables.ParentKeyOf(key, TenantTables.Decode(table, row)));
+            (one.Table, one.Key) = (key.Parent.Table, row is null ? null : TenantTables.ParentKeyOf(key, row));
         }
 
         return error;
@@ -114,9 +114,10 @@ internal sealed class TenantChanges(GatewayServices core, RowServices rows, Requ
         while (error is null && walk.Pending.Count > 0)
         {
             var page = await walk.NextAsync(scope);
+            var layout = RowLayout.Of(page.Table);
             foreach (var stored in page.Rows)
             {
-                var row = RowLayout.Of(page.Table).ToRow(TenantTables.Decode(page.Table, stored), withNulls: true);
+                var row = layout.ToRow(layout.Decode(stored), withNulls: true);
                 _changes.Add(new(
                     page.Table.Spec.Name, joins ? ChangeKind.Insert : ChangeKind.Delete, RowMapper.KeyOf(stored.Key), change.Version,
                     joins ? row : null, joins ? null : row, cursor));

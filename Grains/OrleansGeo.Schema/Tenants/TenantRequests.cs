@@ -53,8 +53,9 @@ internal sealed class TenantRequests(
         walk.Pending.AddRange(request.Pending);
         var reading = request.Pending.IsEmpty ? walk.FirstAsync(scope) : walk.NextAsync(scope);
         var (table, stored, unread) = await reading;
-        var found = stored.Select(row => new VersionedRow(
-            RowMapper.KeyOf(row.Key), row.Version, RowLayout.Of(table).ToRow(TenantTables.Decode(table, row), withNulls: true)));
+        var layout = RowLayout.Of(table);
+        var found = stored.Select(row =>
+            new VersionedRow(RowMapper.KeyOf(row.Key), row.Version, layout.ToRow(layout.Decode(row), withNulls: true)));
         return unread is null
             ? scope.Ok(new TenantPage(at, table.Spec.Name, [.. found], [.. walk.Pending]), $"at;ts={at}", at)
             : scope.Fail<TenantPage>(unread);

@@ -81,7 +81,7 @@ internal sealed class TenantRestore(GatewayServices core, RowServices rows, Requ
     {
         foreach (var row in page)
         {
-            _region ??= table.HomeOf(TableKeys.TableOf(row.Key.Span));
+            _region ??= table.HomeOf(row.Key);
             _present[(table.Id, TenantTables.NameOf(row.Key))] = HashOf(row);
         }
 
@@ -95,7 +95,7 @@ internal sealed class TenantRestore(GatewayServices core, RowServices rows, Requ
         foreach (var row in page)
         {
             var name = (table.Id, TenantTables.NameOf(row.Key));
-            _region ??= table.HomeOf(TableKeys.TableOf(row.Key.Span));
+            _region ??= table.HomeOf(row.Key);
             _kept.Add(name);
             var exists = _present.Remove(name, out var hash);
             if (exists && hash == HashOf(row))
@@ -103,7 +103,7 @@ internal sealed class TenantRestore(GatewayServices core, RowServices rows, Requ
                 continue;
             }
 
-            var values = TenantTables.Decode(table, row);
+            var values = layout.Decode(row);
             if (layout.Regions is { } regions)
             {
                 values[regions.Position] = regions.IsInKey ? values[regions.Position] : Datum.FromString(_region!);

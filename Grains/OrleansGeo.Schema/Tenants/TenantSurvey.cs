@@ -51,8 +51,8 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
         var sum = _tables[table.Id];
         _tables[table.Id] =
             sum with { Rows = sum.Rows + page.Count, Bytes = sum.Bytes + page.Sum(static row => (long)row.Key.Length + row.Value!.Length) };
-        _regions.UnionWith(page.Select(row => table.HomeOf(TableKeys.TableOf(row.Key.Span))!));
-        _home ??= table.Id == tenant.Tables.Root.Id && page is [var root] ? table.HomeOf(TableKeys.TableOf(root.Key.Span)) : null;
+        _regions.UnionWith(page.Select(row => table.HomeOf(row.Key)!));
+        _home ??= table.Id == tenant.Tables.Root.Id && page is [var root] ? table.HomeOf(root.Key) : null;
         return null;
     }
 
@@ -64,7 +64,7 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
             var end = await core.AskAsync(scope, place, new RangeOperation.ReadHistory(KeySpan.Of(place), null, at, HistoryKind.All));
             if (end.Outcome is RangeOutcome.History history)
             {
-                regions.UnionWith(history.Versions.IsEmpty ? [] : [tenant.Tables.Root.HomeOf(TableKeys.TableOf(place.Span))!]);
+                regions.UnionWith(history.Versions.IsEmpty ? [] : [tenant.Tables.Root.HomeOf(place)!]);
             }
 
             if (end.Outcome is not RangeOutcome.TooFresh)

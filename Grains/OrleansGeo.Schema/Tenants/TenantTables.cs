@@ -29,9 +29,9 @@ internal sealed class TenantTables
         ? [.. RowLayout.Of(key.Parent.Table).KeyPositions.Select(position => values[Array.IndexOf(key.ParentColumns, position)])]
         : null;
 
-    /// <summary>Returns the columns of a stored row by position.</summary>
-    public static Datum[] Decode(TableDescriptor table, FoundValue row) =>
-        RowLayout.Of(table).Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value);
+    /// <inheritdoc cref="ParentKeyOf(ForeignKey, Datum[])"/>
+    public static ImmutableArray<Datum>? ParentKeyOf(ForeignKey key, FoundValue row) =>
+        ParentKeyOf(key, RowLayout.Of(key.Child).Decode(row));
 
     /// <summary>Returns the encoded values of a stored key, which are the same in all partitions.</summary>
     public static Key NameOf(Key stored) => new(stored.Array[TableKeys.IndexPrefixLength(stored.Span)..]);

@@ -15,8 +15,6 @@ internal sealed class TenantWalk(GatewayServices core, RowServices rows, Tenant 
 
     private readonly FixedReadTimestamp _pin = new(at, false, $"at;ts={at}", 0, core.Host.Clock.WallMillis);
 
-    public HlcTimestamp At => at;
-
     /// <summary>True if followers that were written at the timestamp itself are left out, with their own followers.</summary>
     public bool SkipsNewRows { get; init; }
 
@@ -96,7 +94,7 @@ internal sealed class TenantWalk(GatewayServices core, RowServices rows, Tenant 
         var (stored, error) = await ScanAsync(scope, key, scan);
         var parents = scan.Parents.Select(static parent => RowReferences.NameOf(parent.AsSpan())).ToHashSet();
         var found = stored.FindAll(row => at >= key.Child.FilledAt && !(SkipsNewRows && row.Version == at)
-            && TenantTables.ParentKeyOf(key, TenantTables.Decode(key.Child, row)) is { } parent
+            && TenantTables.ParentKeyOf(key, row) is { } parent
             && parents.Contains(RowReferences.NameOf(parent.AsSpan())));
         AddScans(key.Child, found);
         return new(key.Child, found, error);
@@ -112,7 +110,7 @@ internal sealed class TenantWalk(GatewayServices core, RowServices rows, Tenant 
             var count = key.FindIndex(at).Prefix.Length == 0 ? int.MaxValue : ParentsPerScan;
             foreach (var partition in key.Child.Partitions)
             {
-                var near = parents.Where(row => !isWithParent || table.HomeOf(TableKeys.TableOf(row.Key.Span)) == partition.Region);
+                var near = parents.Where(row => !isWithParent || table.HomeOf(row.Key) == partition.Region);
                 Pending.AddRange(near.Select(static row => RowMapper.KeyOf(row.Key)).Chunk(count).Reverse()
                     .Select(some => new FollowerScan(partition.Id, [.. some], null)));
             }

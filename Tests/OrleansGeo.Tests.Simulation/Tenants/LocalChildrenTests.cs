@@ -286,7 +286,7 @@ public sealed class LocalChildrenTests
                 && write.Value.Span.SequenceEqual(LocalChildren.Request);
             var isScanOfEurope = isRequested && operation is RangeOperation.Scan scan
                 && Host.NodeOf(new(East)).System.TableOf(TableKeys.TableOf(scan.Span.Start.Span))?.Info is { } table
-                && table.HomeOf(TableKeys.TableOf(scan.Span.Start.Span)) == "europe-west1";
+                && table.HomeOf(scan.Span.Start) == "europe-west1";
             isRequested |= isOfSurvey;
             return isScanOfEurope ? 2_000_000 : 0;
         };

@@ -94,7 +94,7 @@ internal sealed class RecentCommits(GatewayServices core)
             return false;
         }
 
-        var regions = Domicile.RegionsOf(database, table.HomeOf(TableKeys.TableOf(key.Span)) ?? table.HomeRegion);
+        var regions = Domicile.RegionsOf(database, table.HomeOf(key) ?? table.HomeRegion);
         return regions.IsEmpty || regions.Contains(core.Host.Self.Region) || PlantedBug.Is(BugKeepsAnywhere);
     }
 

@@ -68,7 +68,7 @@ internal sealed class RandomKeys
             var search = new NewKeySearch(core, reads, scope, transaction);
             foreach (var (stored, table, row) in keys)
             {
-                var isElsewhere = table.HomeOf(TableKeys.TableOf(stored.Span)) != core.Host.Self.Region;
+                var isElsewhere = table.HomeOf(stored) != core.Host.Self.Region;
                 search.Add(new(stored, table, row, MayBeAssumed: false) { IsElsewhere = isElsewhere });
             }
 

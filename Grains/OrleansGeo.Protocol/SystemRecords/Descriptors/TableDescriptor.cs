@@ -126,6 +126,9 @@ internal sealed record TableDescriptor(
 
     public string? HomeOf(long partition) => Partitions.HomeOf(partition);
 
+    /// <summary>Returns the region of the partition that has a stored key; null if the key is of another table.</summary>
+    public string? HomeOf(Key stored) => HomeOf(TableKeys.TableOf(stored.Span));
+
     public int NextColumnId() => Math.Max(ColumnIds.Max(), HighestDroppedColumnId) + 1;
 
     public ColumnHistory? HistoryOf(int position) => ColumnHistories.WithId(ColumnIds[position]);

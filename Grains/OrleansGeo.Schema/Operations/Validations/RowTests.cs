@@ -128,10 +128,10 @@ internal sealed class RowTests(GatewayServices core, FixedTimestampReads reads, 
 
         IEnumerable<(Key Place, FollowerMove Move)> PlacesElsewhere(FoundValue row)
         {
-            var (rowKey, home) = (RowMapper.KeyOf(row.Key), key.Child.HomeOf(TableKeys.TableOf(row.Key.Span)));
+            var (rowKey, home) = (RowMapper.KeyOf(row.Key), key.Child.HomeOf(row.Key));
             var values = key.ParentOf(RowLayout.Of(key.Child).Decode(rowKey.AsSpan(), row.Key, row.Value));
             return from place in values is null ? [] : key.Parent.PlacesOf(values)
-                   let region = key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span))
+                   let region = key.Parent.Table.HomeOf(place)
                    where region != home
                    select (place, new FollowerMove(rowKey, region, Cause: 0));
         }

@@ -134,7 +134,7 @@ internal sealed class GlobalReads(SqlServices sql, RequestState scope)
         && (!remote.WrittenTables.Contains(table.Id) || PlantedBug.Is(BugMissesWrites));
 
     private static bool IsOfTables(Key key, RequestSchemaVersions tables) =>
-        tables.All.Any(table => table.HomeOf(TableKeys.TableOf(key.Span)) is not null);
+        tables.All.Any(table => table.HomeOf(key) is not null);
 
     private static SqlReadSet Join(SqlReadSet earlier, TransactionState read) => new(
         earlier.At,

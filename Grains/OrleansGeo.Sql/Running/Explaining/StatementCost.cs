@@ -37,7 +37,7 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
     }
 
     private static bool IsFar(PlannedRead read, string region) => read.Table.Spec.Locality is not TableLocality.Global
-        && read.Places.Any(place => read.Table.HomeOf(TableKeys.TableOf(place.Span)) != region);
+        && read.Places.Any(place => read.Table.HomeOf(place) != region);
 
     private RequestHome? HomeOf() => _core.Homes.OfTables(access.Tables)
         ?? (access.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional)

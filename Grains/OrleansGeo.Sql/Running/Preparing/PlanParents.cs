@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Running;
 
-/// <summary>What plans say about the parents of their rows, as evidence for the advice on FOLLOWS and on tenants. Pure.</summary>
+/// <summary>Finds the foreign keys and tenants that a plan uses, and counts them for the advice. Pure.</summary>
 internal sealed class PlanParents
 {
     private static readonly PlanParents s_none = new([], []);

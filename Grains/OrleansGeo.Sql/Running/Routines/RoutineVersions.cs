@@ -58,7 +58,7 @@ internal sealed class RoutineVersions(PartRun run, PreparedQuery query, QueryCal
     private bool HasRead(TableDescriptor table) => calls.Transaction is { } transaction
         && transaction.Reads.Spans.All.Select(static span => span.Start)
         .Concat(transaction.Reads.Rows.Where(static row => !row.Value.IsAssumed).Select(static row => row.Key))
-        .Any(key => table.HomeOf(TableKeys.TableOf(key.Span)) is not null);
+        .Any(key => table.HomeOf(key) is not null);
 
     private async Task AskAsync(IEnumerable<RoutineFences> routines)
     {

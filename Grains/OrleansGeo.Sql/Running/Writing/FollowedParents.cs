@@ -47,14 +47,14 @@ internal sealed class FollowedParents(GatewayServices core, RowServices rows, Re
         return region;
     }
 
-    /// <summary>Reads rows that have followers, and remembers where they are.</summary>
-    public async Task<FoundValue?[]> FindAsync(RowLocations?[] sought, Func<ValueTask<FoundValue?[]>> find)
+    /// <summary>Reads one row of a table that has followers, and remembers where it is.</summary>
+    public async Task<FoundValue?[]> FindAsync(RowLocations parent, Func<ValueTask<FoundValue?[]>> find)
     {
-        await LeaveIfElsewhereAsync(sought.OfType<RowLocations>().Select(static row => row.Places));
+        await LeaveIfElsewhereAsync([parent.Places]);
         var found = await find();
-        foreach (var (row, stored) in sought.Zip(found).Where(static one => one.Second is not null))
+        if (found[0] is { } stored)
         {
-            core.ParentHints.Note(row!.Places, stored!.Key);
+            core.ParentHints.Note(parent.Places, stored.Key);
         }
 
         return found;

@@ -376,9 +376,9 @@ internal sealed class TransactionAccess : IStoreReads, IFragmentReads
             return Array.ConvertAll(rows, static row => row is null ? null : BlindUpdate.Assume(row));
         }
 
-        if (_mayLeave && region is null && rows is [{ HasSeveralPlaces: true }] && RowLayout.Of(table).References.HasFollowers)
+        if (_mayLeave && region is null && rows is [{ HasSeveralPlaces: true } parent] && RowLayout.Of(table).References.HasFollowers)
         {
-            return await Parents().FindAsync(rows, () => FindAsync(table, rows));
+            return await Parents().FindAsync(parent, () => FindAsync(table, rows));
         }
 
         var possible = Array.IndexOf(rows, null) < 0 ? (RowLocations[])rows! : [.. rows.OfType<RowLocations>()];
