@@ -1,4 +1,5 @@
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.Files;
 using OrleansGeo.Api.OpenApi;
@@ -23,7 +24,7 @@ internal static class TenantEndpoints
         table.MapGet("/tenant", Show)
             .Describe("getTenant", "Counts the rows of a tenant, and lists their nodes and backups", RequestShape.Plain.With(Key))
             .Needs(EndpointRight.ReadAll).Produces<TenantReport>();
-        table.MapGet("/tenant/export", Export)
+        table.MapGet("/tenant/export", Export).WithMetadata(new FileTransfer())
             .Describe(
                 "exportTenant", "Returns all rows of a tenant as of one moment, as JSON lines. A row comes before its followers",
                 RequestShape.Plain.With(Key, "at") with { MediaTypes = [FileEndpoints.Ndjson] })

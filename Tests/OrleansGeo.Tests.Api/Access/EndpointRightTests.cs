@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Access.Callers;
 
 namespace OrleansGeo.Tests.Api.Access;
 
@@ -52,6 +53,15 @@ public sealed class EndpointRightTests : IDisposable
         Assert.Equal(
             ["/livez", "/openapi/v1.json", "/readyz"],
             EndpointsOf(api).Where(static endpoint => RightOf(endpoint)!.Right is null).Select(PathOf).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Each_export_is_charged_to_the_memory_of_its_caller()
+    {
+        await using var api = await ApiFixture.StartAsync();
+        var exports = EndpointsOf(api).Where(static endpoint => PathOf(endpoint).EndsWith("export", StringComparison.Ordinal)).ToList();
+        Assert.InRange(exports.Count, 2, int.MaxValue);
+        Assert.All(exports, static endpoint => Assert.NotNull(endpoint.Metadata.GetMetadata<FileTransfer>()));
     }
 
     /// <summary>
