@@ -15,7 +15,7 @@ public sealed partial class SubjectTests
         ["Explain"] = [],
         ["Expiry"] = ["Jobs"],
         ["Operations"] = ["Jobs"],
-        ["Tenants"] = [],
+        ["Tenants"] = ["Jobs"],
         ["Erasure"] = ["Jobs", "Tenants"],
         ["Backups"] = ["Jobs", "Operations", "Cluster", "Tenants", "Erasure"],
         ["QuorumRecovery"] = ["Jobs", "Operations"],

@@ -111,7 +111,8 @@ internal static class GeoRequestOptions
     public static RequestOptions Options(this HttpContext http) => GeoRequest.Of(http).Options;
 
     /// <summary>Does the same with the longest timeout as the default, for work that waits for operations or open transactions.</summary>
-    public static RequestOptions PatientOptions(this HttpContext http) => http.Request.Headers.ContainsKey("Geo-Timeout-Ms")
-        ? http.Options()
-        : http.Options() with { Timeout = TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax) };
+    public static RequestOptions PatientOptions(this HttpContext http, int timeoutMs = GeoRequest.TimeoutMsMax) =>
+        http.Request.Headers.ContainsKey("Geo-Timeout-Ms")
+            ? http.Options()
+            : http.Options() with { Timeout = TimeSpan.FromMilliseconds(timeoutMs) };
 }

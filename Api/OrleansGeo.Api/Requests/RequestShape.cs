@@ -44,6 +44,9 @@ internal sealed record RequestShape(TakenHeaders Headers, ImmutableArray<string>
     public static RequestShape ReadOrWrite { get; } =
         new(TakenHeaders.Consistency | TakenHeaders.Idempotency, []) { TimeoutMsMax = ExecuteSql.TimeoutMsMax };
 
+    /// <summary>A write that may take as long as a request of SQL.</summary>
+    public static RequestShape LongWrite { get; } = Write with { TimeoutMsMax = ExecuteSql.TimeoutMsMax };
+
     /// <summary>The largest value of <c>Geo-Timeout-Ms</c>.</summary>
     public int TimeoutMsMax { get; init; } = GeoRequest.TimeoutMsMax;
 

@@ -32,6 +32,11 @@ internal static class TenantEndpoints
             .ProducesProblem(StatusCodes.Status410Gone);
         ChangeEndpoints.Describe(
             table.MapGet("/tenant/changes", Follow), "streamTenantChanges", "Streams the changes of the rows of a tenant", Key);
+        table.MapPost("/tenant/move", Move)
+            .Describe(
+                "moveTenant", "Moves a tenant of any size to another region, and answers when it is there",
+                RequestShape.LongWrite.With(Key))
+            .Needs(EndpointRight.Write).Accepts<MoveTenantBody>("application/json").Produces(StatusCodes.Status204NoContent);
         table.MapPost("/tenant/restore", Restore)
             .Describe("restoreTenant", "Gives a tenant the rows that it had at an earlier time", RequestShape.Plain.With(Key))
             .Needs(EndpointRight.Admin).Accepts<RestoreTenantBody>("application/json").Produces<RestoredTenant>()
@@ -53,6 +58,12 @@ internal static class TenantEndpoints
     private static Task<IResult> Follow(string db, string table, HttpContext http, IGeoStore store) =>
         WithKeyAsync(new(db, table), http, store, key => ChangeEndpoints.OpenAsync(
             http, start => store.ReadTenantChangesAsync(new(db, table), key, start, http.Options(), http.RequestAborted)));
+
+    private static Task<IResult> Move(string db, string table, HttpContext http, IGeoStore store) =>
+        WithTableAsync(new(db, table), http, store, info => ReadKey(GeoRequest.Of(http).Query[Key], info, out var key) is { } invalid
+            ? Task.FromResult<IResult>(new GeoProblem(invalid))
+            : JsonBody.ExecuteAsync(
+                http, static body => body.RequiredText("region"), region => TenantMoveRun.RunAsync(http, store, db, info, key, region)));
 
     private static Task<IResult> Restore(string db, string table, HttpContext http, IGeoStore store) =>
         WithKeyAsync(new(db, table), http, store, key => JsonBody.ExecuteAsync(http, ReadMoment, async at => Answer.Of(

@@ -85,6 +85,7 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(Reports.TenantReport))]
 [JsonSerializable(typeof(Reports.RestoredTenant))]
 [JsonSerializable(typeof(TenantRowView))]
+[JsonSerializable(typeof(MoveTenantBody))]
 [JsonSerializable(typeof(RestoreTenantBody))]
 [JsonSerializable(typeof(EraseBody))]
 [JsonSerializable(typeof(ProblemView))]

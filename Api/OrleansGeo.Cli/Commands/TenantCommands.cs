@@ -3,6 +3,7 @@ using System.Text.Json;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Cli.Rows;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Cli.Commands;
 
@@ -10,6 +11,7 @@ namespace OrleansGeo.Cli.Commands;
 internal sealed class TenantCommands(CommandFactory cli)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_briefMove = TimeSpan.FromSeconds(5);
 
     private readonly Argument<TableName> _table = cli.Table();
 
@@ -72,12 +74,21 @@ internal sealed class TenantCommands(CommandFactory cli)
         var region = new Option<string>("--to") { Description = "the new region", HelpName = "REGION", Required = true };
         return cli.New("move", "move it to another region", async session =>
         {
-            var schema = await TableSchema.ReadAsync(session, session.Get(_table));
-            var column = schema.RegionColumn ?? throw CommandFailedException.Usage($"the table {schema.Name} is not regional by row");
-            RowCommands.ReadKey(schema, session.Get(_key));
-            var body = JsonText.Object((column, session.Get(region)));
-            var request = RestRequest.Patch(schema.Name.Path(["rows", .. session.Get(_key)]), body);
-            await session.AnswerAsync(request.Within(s_timeout), $"The tenant is in {session.Get(region)}.");
+            var request = RestRequest.Post(PathOf(session, ["move"]), JsonText.Object(("region", session.Get(region))))
+                .Within(TimeSpan.FromMilliseconds(ExecuteSql.TimeoutMsMax));
+            if (session.PrintsCurl(request))
+            {
+                return;
+            }
+
+            var moving = session.SendOnceAsync(request);
+            if (await Task.WhenAny(moving, Task.Delay(s_briefMove, session.Cancellation)) != moving)
+            {
+                session.WriteMessage("The move continues, also without this command. 'geo operation list' shows its progress.");
+            }
+
+            await moving;
+            session.WriteMessage($"The tenant is in {session.Get(region)}.");
         }, _table, _key, region);
     }
 

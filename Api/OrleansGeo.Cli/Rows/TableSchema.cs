@@ -20,7 +20,7 @@ internal sealed class TableSchema
         Id = table.Text("id");
 
         // The cluster fills in the region of a row, like a default.
-        RegionColumn = table.Has("locality") ? table.GetProperty("locality").Name("column") : null;
+        var regionColumn = table.Has("locality") ? table.GetProperty("locality").Name("column") : null;
         Columns =
         [
             .. table.Items("columns").Select(column => new FileColumn(
@@ -47,7 +47,7 @@ internal sealed class TableSchema
                 || table.Items("columns").Any(static column => column.Has("sqlType") && DeclaredType.IsDefined(column.Text("sqlType"))),
         };
 
-        bool IsMaintained(JsonElement column) => column.Has("generatedAs") || column.Name("name") == RegionColumn;
+        bool IsMaintained(JsonElement column) => column.Has("generatedAs") || column.Name("name") == regionColumn;
 
         ImmutableArray<int> PositionsOf(JsonElement item, string member) =>
             [.. item.Items(member).Select(column => Columns.IndexOf(Find(column.GetString()!)!))];
@@ -57,9 +57,6 @@ internal sealed class TableSchema
 
     /// <summary>The id of the table. A table that is dropped and created again has another one.</summary>
     public string Id { get; }
-
-    /// <summary>The name of the column with the region of a row; null unless the table is regional by row.</summary>
-    public string? RegionColumn { get; }
 
     public ImmutableArray<FileColumn> Columns { get; }
 

@@ -6,6 +6,7 @@
 //   data-write       the members of a write in a batch, for a row whose key cannot stand in a path
 //   data-in-turn     members that need a request each, in their order
 //   data-no-key      the endpoint does not honour an Idempotency-Key
+//   data-long        the answer may take hours
 //   data-on-CODE     the message for a problem with this code, instead of its detail
 //   data-confirm     a question to ask first
 //   data-done        the message after success; {name} is a member of the answer. An operation is shown instead, until it ends
@@ -51,6 +52,7 @@ async function send({ dataset }, values) {
   const answer = await sendOnce({
     method, path, body, headers: withJson(body, headers), read: dataset.write ? readBatch : readAnswer,
     identity: 'noKey' in dataset ? null : JSON.stringify([method, path, headers, body]),
+    timeoutMs: 'long' in dataset ? Infinity : undefined,
   });
   const { response } = answer;
   if (response) noteRequest({ method, path, headers, body, status: response.status, rtt: response.headers.get('Geo-Rtt') });

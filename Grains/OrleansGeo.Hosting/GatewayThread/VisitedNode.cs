@@ -68,6 +68,8 @@ internal sealed class VisitedNode : IGatewayHost, INodeReporter
 
     public int ListedKeysMax => _host.ListedKeysMax;
 
+    public int SwitchKeysMax => _host.SwitchKeysMax;
+
     public (long PeriodMicros, long RangeBytes) Verification => _host.Verification;
 
     public ReadOnlyMemory<byte> TokenSecret => _host.TokenSecret;

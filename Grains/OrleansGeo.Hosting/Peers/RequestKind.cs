@@ -24,7 +24,8 @@ internal static class RequestKinds
         RangeOperation.Write => RequestKind.Write,
         RangeOperation.WriteIntents or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents
-            or RangeOperation.ResolveAnnounced or RangeOperation.RefuseRequest or RangeOperation.CommitPipeline => RequestKind.Transact,
+            or RangeOperation.ResolveAnnounced or RangeOperation.RefuseRequest or RangeOperation.CommitPipeline
+            or RangeOperation.BeginSwitch or RangeOperation.PrepareWrites or RangeOperation.DropSwitch => RequestKind.Transact,
         RangeOperation.Split => RequestKind.Split,
         RangeOperation.Freeze => RequestKind.Merge,
         RangeOperation.TransferLeader => RequestKind.TransferLease,

@@ -25,6 +25,11 @@ internal sealed class ReferenceChecks
     /// <summary>Returns the conditions of a transaction that writes some keys; null if it has none.</summary>
     public static ReferenceChecks? Of(TransactionState? transaction, IEnumerable<Key> written)
     {
+        if (transaction?.Switch is { } prepared)
+        {
+            written = written.Concat(transaction.Parents.Keys.Concat(transaction.LocatedParents?.Keys ?? []).Where(prepared.Moves));
+        }
+
         var parents = transaction?.Parents.Besides(written, transaction.LocatedParents);
         return parents is null && transaction is not { ChildSearches.IsEmpty: false } ? null : new(parents, transaction!);
     }

@@ -16,6 +16,7 @@ internal static class KeyGroups
         RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
         RangeOperation.LatestTimestamp or RangeOperation.Fence or RangeOperation.Erase => true,
         RangeOperation.EstimateRows or RangeOperation.CountIntents => true,
+        RangeOperation.BeginSwitch or RangeOperation.PrepareWrites or RangeOperation.PauseWriters or RangeOperation.DropSwitch => true,
         RangeOperation.FindIntents find => find.Keys.Length > 1,
         RangeOperation.Finish finish => finish.Count > 1,
         _ => false,

@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>The move of a row to the region of its parent. Pure.</summary>
@@ -8,6 +10,10 @@ internal readonly record struct FollowerMove(ImmutableArray<Datum> Key, string R
 {
     /// <summary>The rows that a transaction reads and moves together.</summary>
     public const int RowsPerStep = 512;
+
+    /// <summary>Returns a moved row with the stamp that keeps the <c>xmin</c> of its former value and version.</summary>
+    public static byte[] KeepStamp(ReadOnlySpan<byte> after, byte[] before, HlcTimestamp version) =>
+        RowStamp.Add(after, RowStamp.Find(before) is not 0 and var stamp ? stamp : RowVersion.Of(version));
 
     public RowWrite WriteTo(TableDescriptor table) =>
         new(WriteKind.Merge, Key, [new(RowLayout.Of(table).Regions!.Name, Datum.FromString(Region))], Precondition.None);

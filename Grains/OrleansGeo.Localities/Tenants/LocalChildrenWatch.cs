@@ -61,6 +61,34 @@ internal sealed class LocalChildrenWatch(GatewayServices core, KeySteps steps, R
         return fault;
     }
 
+    /// <summary>Does the same for the rows that a switch moves. Returns null, or the error.</summary>
+    /// <param name="keys">The watched keys of their tables, each with true if it may link one of these rows with another row.</param>
+    /// <param name="from">Their former region.</param>
+    /// <param name="to">Their new region.</param>
+    public async Task<GeoError?> FollowSwitchAsync(List<(ForeignKey Key, bool IsCrossed)> keys, string from, string to)
+    {
+        // The transaction keeps these records, so they cost one round trip together.
+        var near = keys.Select(one => (Place: LocalChildren.RecordOf(one.Key, from), one.Key.Child.Spec.Name))
+            .Where(static one => one.Place is not null).DistinctBy(static one => one.Place)
+            .ToDictionary(static one => one.Place!.Value, static one => (one.Name, ImmutableArray<Datum>.Empty));
+        var (_, error) = await steps.Reads.ReadAsync(scope, transaction, near);
+        foreach (var (key, isCrossed) in keys.TakeWhile(_ => error is null))
+        {
+            (var wereLocal, error) = await _records.HasGrantAsync(key, from, isForWrite: false);
+            string[] regions = isCrossed ? [.. key.Child.Partitions.Select(static one => one.Region)] : wereLocal ? [] : [to];
+            foreach (var region in regions.Where(static region => region.Length > 0).TakeWhile(_ => error is null))
+            {
+                (var exists, error) = await _records.HasRecordAsync(key, region);
+                if (exists)
+                {
+                    Revoke(key, region);
+                }
+            }
+        }
+
+        return error;
+    }
+
     /// <summary>True if <see cref="RunAsync"/> leaves the new children of a key to <see cref="CheckDeferredAsync"/>.</summary>
     public bool IsDeferred(ForeignKey key) => transaction.Writes.Deferred.DefersChildren(key.Child, key.Spec);
 

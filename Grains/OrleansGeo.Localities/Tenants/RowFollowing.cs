@@ -12,6 +12,9 @@ namespace OrleansGeo.Localities;
 /// Without a foreign key, followers outlive their parent, and stay where they are. A new parent with the same key takes them along too.
 /// </para>
 /// <para>
+/// A <see cref="LargeMove"/> leaves the followers of one tenant to a switch.
+/// </para>
+/// <para>
 /// A move is no change of the row. It fires no trigger, and no foreign key acts on it, because none contains the region of a follower.
 /// </para>
 /// </summary>
@@ -44,7 +47,7 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
     private async Task<ForeignKeyFault?> RunAsync(RequestState scope, TransactionState transaction, bool isEarly)
     {
         var (written, fault) = (transaction.Writes.Unchecked, default(ForeignKeyFault));
-        var placed = new List<TenantWrite[]>();
+        var (placed, large, rowsMax) = (new List<TenantWrite[]>(), default(TenantMove), transaction.Limits.RowsMax);
         for (var depth = 0; fault is null && !transaction.Writes.Unchecked.IsEmpty && !IsCutShort(depth); depth++)
         {
             var writes = transaction.Writes;
@@ -57,10 +60,23 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
                 fault ??= await JoinParentsAsync(scope, transaction, rows, isEarly);
             }
 
+            if (depth == 0 && transaction.LargeMove?.FindIn(tables, writes) is var (root, move))
+            {
+                var isPrepared = move == transaction.LargeMove.Prepared;
+                transaction.LargeMove.IsUsed |= isPrepared;
+                (large, rowsMax) = isPrepared ? (null, rowsMax) : (move, writes.Rows + (2 * transaction.LargeMove.RowsMax));
+                tables = isPrepared ? [.. tables.Select(rows => rows.Except([root]).ToArray()).Where(rows => rows.Length > 0)] : tables;
+            }
+
             foreach (var rows in tables)
             {
-                fault ??= await FetchFollowersAsync(scope, transaction, rows);
+                fault ??= await FetchFollowersAsync(scope, transaction, rows, rowsMax);
             }
+        }
+
+        if (fault is { Error.Kind: GeoErrorKind.TooLarge } && placed.Exists(static rows => Array.Exists(rows, IsMovedRoot)))
+        {
+            fault = Exceed(transaction, fault, large);
         }
 
         fault ??= await new LocalChildrenWatch(core, steps, scope, transaction).RunAsync(placed);
@@ -68,6 +84,23 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
         return fault;
 
         static bool IsCutShort(int depth) => depth > 0 && PlantedBug.Is(BugMovesOneLevel);
+
+        static bool IsMovedRoot(TenantWrite row) => row.HasMoved && RowLayout.Of(row.Table).References.Following is null;
+    }
+
+    // Ends the attempt, so that the next one can use a switch, or else says how the tenant could move.
+    private static ForeignKeyFault Exceed(TransactionState transaction, ForeignKeyFault fault, TenantMove? large)
+    {
+        if (large is not null)
+        {
+            transaction.LargeMove!.Wanted = large;
+            return new(OpenTransactionErrors.Conflict("the tenant has many rows"));
+        }
+
+        var advice = transaction.LargeMove?.Obstacle is { } obstacle
+            ? $"a tenant of this size cannot move now, because {obstacle}"
+            : "to move a tenant of this size, send an UPDATE of only its row, outside of a transaction block";
+        return fault with { Error = fault.Error with { Detail = $"{fault.Error.Detail}; {advice}" } };
     }
 
     private async Task<ForeignKeyFault?> JoinParentsAsync(
@@ -95,7 +128,8 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
         return refusal ?? await MoveAsync(scope, transaction, key, moves);
     }
 
-    private async Task<ForeignKeyFault?> FetchFollowersAsync(RequestState scope, TransactionState transaction, TenantWrite[] rows)
+    private async Task<ForeignKeyFault?> FetchFollowersAsync(
+        RequestState scope, TransactionState transaction, TenantWrite[] rows, int writtenMax)
     {
         var table = rows[0].Table;
         var keys = RowLayout.Of(table).References.HasFollowers ? ForeignKey.AllTo(scope.View, table) : [];
@@ -104,7 +138,7 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
             var searches = await core.RunAsync(rows.Length > RowsOnThreadMax, () => FollowerSearch.Of(key, rows, transaction.Writes));
             foreach (var search in searches)
             {
-                if (await FetchAsync(scope, transaction, key, search) is { } fault)
+                if (await FetchAsync(scope, transaction, key, search, writtenMax) is { } fault)
                 {
                     return fault;
                 }
@@ -114,7 +148,8 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
         return null;
     }
 
-    private async Task<ForeignKeyFault?> FetchAsync(RequestState scope, TransactionState transaction, ForeignKey key, FollowerSearch search)
+    private async Task<ForeignKeyFault?> FetchAsync(
+        RequestState scope, TransactionState transaction, ForeignKey key, FollowerSearch search, int writtenMax)
     {
         if (await KeySteps.LockAsync(scope, transaction, key, search.Parents) is { } unlocked)
         {
@@ -122,7 +157,7 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
         }
 
         // A move writes a row in both regions.
-        var rowsMax = transaction.Limits.RowsMax / 2;
+        var rowsMax = Math.Max(0, writtenMax - transaction.Writes.Rows) / 2;
         var (found, error) = await steps.Children.FindAsync(
             scope, transaction, key, search.Parents, rowsMax + 1, needsWholeRows: false, search.From);
         if ((error ?? (found.Count > rowsMax ? KeySteps.TooManyRows(transaction) : null)) is { } unread)

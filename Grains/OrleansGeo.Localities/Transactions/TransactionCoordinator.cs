@@ -76,7 +76,7 @@ internal sealed partial class TransactionCoordinator(
     private RequestName Request => isNamed || _wasTriedInOneRange ? name : RequestName.None;
 
     // A staged record would commit the transaction before its locks are checked.
-    private bool MayStage => body.LockedKeys.IsEmpty && body.Fence is null;
+    private bool MayStage => body.LockedKeys.IsEmpty && body.Fence is null && body.Switch is null;
 
     private HlcTimestamp ExpiresAt => PlantedBug.Is(BugCommitsExpired) ? HlcTimestamp.Max : body.ExpiresAt;
 
@@ -142,7 +142,7 @@ internal sealed partial class TransactionCoordinator(
     private async ValueTask<GeoResult<TransactionResult>?> AttemptAsync()
     {
         if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null || body.References is not null
-            || body.Fence is not null || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
+            || body.Fence is not null || body.Switch is not null || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();
         }
@@ -355,7 +355,7 @@ internal sealed partial class TransactionCoordinator(
                 return await EndOutdatedAttemptAsync(attempt, commitAt, isParentGone, refresh.Error);
             }
 
-            if (body.Fence is { } fence && await fence(scope) is { } forbidden)
+            if (await FindObstacleAsync(commitAt) is { } forbidden)
             {
                 resolver.Abandon(attempt);
                 return Fail(forbidden);
@@ -393,6 +393,16 @@ internal sealed partial class TransactionCoordinator(
         }
 
         return Ok(body.Result(commitAt, before, attempt.Created));
+    }
+
+    private async ValueTask<GeoError?> FindObstacleAsync(HlcTimestamp commitAt)
+    {
+        if (body.Switch is { } prepared && await prepared.ConfirmAsync(scope, commitAt) is { } changed)
+        {
+            return changed;
+        }
+
+        return body.Fence is { } fence && await fence(scope) is { } forbidden ? forbidden : null;
     }
 
     // The reads or the parents of the attempt are not known to be valid at the timestamp of its commit.

@@ -172,6 +172,9 @@ internal interface ITransactionBody
     /// <summary>See <see cref="TransactionState.Fence"/>; null for none.</summary>
     Func<RequestState, Task<GeoError?>>? Fence => null;
 
+    /// <inheritdoc cref="TransactionState.Switch"/>
+    ICommittedSwitch? Switch => null;
+
     /// <summary>The conditions of foreign keys; null for none.</summary>
     ReferenceChecks? References => null;
 

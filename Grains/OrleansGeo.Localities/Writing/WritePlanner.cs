@@ -252,7 +252,7 @@ internal sealed class WritePlanner(TransactionState transaction, StepWrite[] wri
         var keepsStamp = step.FollowsParent && own is not { KeepsStamp: false };
         if (keepsStamp)
         {
-            after = RowStamp.Add(after, RowStamp.Find(here!.Value) is not 0 and var stamp ? stamp : RowVersion.Of(version));
+            after = FollowerMove.KeepStamp(after, here!.Value!, version);
         }
 
         var written = new WrittenRow(row.Table, row.Key, after, own?.Order ?? all.NextOrder)

@@ -88,6 +88,9 @@ internal interface IGatewayHost
     /// <summary>The record of a transaction with more keys lists spans instead.</summary>
     int ListedKeysMax => int.MaxValue;
 
+    /// <summary>The keys in one entry of a switch. A tenant with more rows moves by a switch.</summary>
+    int SwitchKeysMax => int.MaxValue;
+
     /// <summary>The period in which replicas are compared in the background, zero for never; and the size of a full range.</summary>
     (long PeriodMicros, long RangeBytes) Verification => default;
 

@@ -39,6 +39,9 @@ internal enum CommandKind : byte
 
     /// <summary>Removes single versions and request records, whatever their age.</summary>
     Erase = 11,
+
+    /// <summary>Begins or ends a switch, or prepares or unfolds some of its writes.</summary>
+    Switch = 12,
 }
 
 /// <summary>
@@ -180,6 +183,11 @@ internal static class RangeCommand
 
     public static RangeOperation.Erase ReadErase(ReadOnlySpan<byte> payload) =>
         Decode(payload, "an erase command", ProtocolCodec.ReadRangeOperationErase);
+
+    public static byte[] Switch(SwitchCommand command) => Encode(CommandKind.Switch, writer => ProtocolCodec.Write(writer, command));
+
+    public static SwitchCommand ReadSwitch(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "a switch command", ProtocolCodec.ReadSwitchCommand);
 
     private static (Key, byte[]?) CopyOperation(ref CodecReader reader) => (reader.ReadKey(), reader.ReadOptionalBytes());
 

@@ -34,6 +34,10 @@ internal closed partial record RangeOperation
         /// <summary>The owner can take the lock of its only key while the holders are committing; see <see cref="OfferLock"/>.</summary>
         [Since(3)]
         internal bool MayFollow { get; init; }
+
+        /// <summary>The age of the owner, for <see cref="PauseWriters"/>.</summary>
+        [Since(4)]
+        internal HlcTimestamp Began { get; init; }
     }
 
     /// <summary>Releases some locks of a transaction on the receiving node, or all of them if no key is given.</summary>

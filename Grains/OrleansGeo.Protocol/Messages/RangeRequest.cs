@@ -78,6 +78,10 @@ internal closed partial record RangeOperation
         /// <summary>Chooses or aggregates the rows; null for all rows.</summary>
         [Since(2)]
         internal ScanFragment? Fragment { get; init; }
+
+        /// <summary>The caller has the lock of the range's switch, and reads the rows without the prepared writes.</summary>
+        [Since(4)]
+        internal bool PassesSwitch { get; init; }
     }
 
     /// <summary>
@@ -186,6 +190,9 @@ internal sealed record KeyWrite(
 
     /// <summary>True when the row is only locked; see <see cref="Transactions.Intent.IsSharedLock"/>. Only transactions do this.</summary>
     public bool IsSharedLock => Kind == SharedLockKind;
+
+    /// <summary>True if the value is a <see cref="SwitchLock"/>.</summary>
+    internal bool IsSwitchLock => IsSharedLock && !Value.IsEmpty;
 
     /// <summary>The row lock that the write needs. Only one that leaves no value conflicts with all others.</summary>
     internal LockStrength LockStrength =>

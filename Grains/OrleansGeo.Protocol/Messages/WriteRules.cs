@@ -40,7 +40,7 @@ internal static class WriteRules
     {
         switch (write.Kind)
         {
-            case WriteKind.Delete or KeyWrite.SharedLockKind:
+            case WriteKind.Delete:
                 return (null, null);
             case WriteKind.Merge or WriteKind.Increment:
                 if (!RowPatch.TryApply(existing!, write.Value.Span, out var patched))

@@ -76,7 +76,8 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
 
         switch (kind)
         {
-            case CommandKind.Write or CommandKind.Transact or CommandKind.Collect or CommandKind.Advance when replica.Core.IsLogOnly:
+            case CommandKind.Write or CommandKind.Transact or CommandKind.Collect or CommandKind.Advance or CommandKind.Switch
+                when replica.Core.IsLogOnly:
                 // The entry stays in the log. A witness stores nothing else.
                 break;
             case CommandKind.Write:
@@ -122,6 +123,9 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
                 break;
             case CommandKind.Merge:
                 replica.Merges.Apply(RangeCommand.ReadMerge(payload), turn);
+                break;
+            case CommandKind.Switch:
+                replica.Switch.Applier.Apply(RangeCommand.ReadSwitch(payload), turn);
                 break;
             case CommandKind.Erase:
                 new RangeErasure(node, replica).Apply(RangeCommand.ReadErase(payload), turn);

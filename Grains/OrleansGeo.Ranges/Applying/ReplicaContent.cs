@@ -30,6 +30,7 @@ internal sealed class ReplicaContent(Node node, RangeReplica replica)
         {
             replica.Data.Intents.Load(node.Storage, descriptor.Span, node.Clock.Mono());
             replica.Data.Records.Load(node.Storage, descriptor.Span);
+            replica.Data.Prepared.Load(descriptor.Span);
             RestartGarbage(VersionThreshold.Load(node.Storage, descriptor.Span), swept);
         }
     }
@@ -39,6 +40,7 @@ internal sealed class ReplicaContent(Node node, RangeReplica replica)
     {
         replica.Data.Intents.Clear();
         replica.Data.Records.Clear();
+        replica.Data.Prepared.State = null;
         var threshold = HlcTimestamp.Zero;
         foreach (var (key, value) in pairs)
         {
@@ -53,6 +55,11 @@ internal sealed class ReplicaContent(Node node, RangeReplica replica)
             else if (key[0] == VersionThreshold.Prefix)
             {
                 threshold = VersionThreshold.Decode(value);
+            }
+            else if (key[0] == SwitchKeys.StatePrefix)
+            {
+                replica.Data.Prepared.State = SwitchState.Decode(value);
+                node.Clock.Raise(replica.Data.Prepared.State.CommittedAt ?? replica.Data.Prepared.State.BegunAt);
             }
         }
 
@@ -69,6 +76,7 @@ internal sealed class ReplicaContent(Node node, RangeReplica replica)
 
         RestartGarbage(left.Data.Threshold, left.Garbage.IsSwept ? left.Data.Threshold : HlcTimestamp.Zero);
         replica.Garbage.PutThreshold(replica.Descriptor!.Span.Start, turn);
+        replica.Switch.Applier.Inherit(left, turn);
         replica.Data.Intents.Clear();
         replica.Data.Records.Clear();
         if (PlantedBug.Is(BugForgottenOnSplit))

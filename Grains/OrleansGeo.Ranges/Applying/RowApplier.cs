@@ -14,6 +14,16 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
     /// <summary>Test builds only: an entry that is applied again writes its intents beside their receipts.</summary>
     public const string BugReplaysBesideReceipt = "transactions.replays-beside-receipt";
 
+    /// <summary>Tells the parts of a replica of a version that a transaction has committed.</summary>
+    public static void NoteCommitted(RangeReplica replica, Key key, int valueBytes, HlcTimestamp at)
+    {
+        replica.GlobalReads.CheckAnswered(key, at);
+        replica.Garbage.NoteVersion(at);
+        replica.Changes.NoteCommitted(key, at);
+        replica.Data.BytesWritten += key.Length + valueBytes + 40;
+        replica.Data.Changes++;
+    }
+
     public void ApplyWrite(ReadOnlySpan<byte> command, GroupCommitBatch turn)
     {
         var reader = new CodecReader(command);
@@ -137,6 +147,10 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
         turn.Buffer.Clear();
         intent.Write(turn.Buffer);
         turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+        if (intent.IsSwitchLock)
+        {
+            replica.Switch.Applier.NoteLock(commit: null, turn);
+        }
     }
 
     public void PutRecord(in RequestStamp request, GroupCommitBatch turn)
@@ -159,19 +173,20 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
         if (resolution.Commit is { } at && !intent.IsSharedLock)
         {
             Invariant.Holds(at >= intent.Timestamp);
-            replica.GlobalReads.CheckAnswered(resolution.Key, at);
-            replica.Garbage.NoteVersion(at);
-            replica.Changes.NoteCommitted(resolution.Key, at);
+            NoteCommitted(replica, resolution.Key, intent.Value?.Length ?? 0, at);
             node.Clock.Raise(at);
             MvccKey.Encode(turn.Key, resolution.Key, at);
             MvccValue.Encode(turn.Buffer, resolution.Id, intent.Value);
             turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
-            replica.Data.BytesWritten += resolution.Key.Length + (intent.Value?.Length ?? 0) + 40;
-            replica.Data.Changes++;
             if (intent.Request.IsSome && !PlantedBug.Is(BugDropsCarried))
             {
                 PutRecord(RecordedRequests.StampOf(intent.Key, intent.Request, at, new RecordedOutcome.Made(at, [])), turn);
             }
+        }
+
+        if (intent.IsSwitchLock)
+        {
+            replica.Switch.Applier.NoteLock(resolution.Commit, turn);
         }
 
         if (resolution.Commit is null)

@@ -104,7 +104,7 @@ internal sealed class ChangeScans(Node node, RangeReplica replica)
 
     private ChangedKeys FindChangedKeys(RangeOperation.Scan scan, HlcTimestamp upTo)
     {
-        var (span, after) = (scan.Span.Intersect(replica.Descriptor!.Span), scan.ChangesAfter!.Value);
+        var (span, after) = (replica.Data.Prepared.ReadablePart(scan, replica.Descriptor!.Span), scan.ChangesAfter!.Value);
         if (after >= upTo)
         {
             return new(scan, upTo, [], span.End, replica.Core.Leader);

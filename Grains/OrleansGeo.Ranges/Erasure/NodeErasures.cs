@@ -14,6 +14,9 @@ internal sealed class NodeErasures(Node node)
     /// <summary>Test builds only: a node is done although one of its replicas has not applied the erasure.</summary>
     public const string BugIgnoresSeal = "erasure.ignores-seal";
 
+    /// <summary>Test builds only: a node is done although the prepared writes of a move may have the erased rows.</summary>
+    public const string BugIgnoresSwitch = "erasure.ignores-switch";
+
     private const long StepMicros = 100_000;
 
     // A node that forgets a check only repeats its work.
@@ -116,6 +119,8 @@ internal sealed class NodeErasures(Node node)
     private string? FindData(RangeOperation.CheckErased request, RangeReplica replica, RangeDescriptor range) =>
         replica.Stopped ? "has stopped, and is not removed yet"
         : range.ErasureSeal < request.Seal && !PlantedBug.Is(BugIgnoresSeal) ? "is behind, or is not removed yet"
+        : replica.Data.Prepared.State?.BegunAt <= request.DeletedAt && !PlantedBug.Is(BugIgnoresSwitch)
+            ? "has copies for the move of a tenant"
         : !replica.Garbage.IsSwept ? "collects old versions"
         : replica.Snapshots.IsFetching || node.Snapshots.Sends(replica.Id) ? "sends or receives a snapshot"
         : replica.Data.Records.All.Any(record => record.Tag.Priority <= request.DeletedAt)

@@ -20,7 +20,7 @@ internal sealed class Evaluators
         Reads = new(view, lease, data, clock, Schema);
         Records = new(view, lease, data, clock, Schema, recorded);
         _writes = new(view, lease, data, clock, Schema, recorded, rows);
-        _intents = new(view, data, Schema, recorded, rows, Records);
+        _intents = new(view, data, clock, Schema, recorded, rows, Records);
         _pipelines = new(view, data, clock, Schema, recorded, rows, Records);
     }
 

@@ -17,7 +17,8 @@ namespace OrleansGeo.Ranges;
 /// </para>
 /// </summary>
 internal sealed class IntentEvaluator(
-    IRangeView view, RangeData data, SchemaFence schema, RecordedRequests recorded, KeyWriteEvaluator rows, RecordEvaluator records)
+    IRangeView view, RangeData data, NodeClock clock, SchemaFence schema, RecordedRequests recorded, KeyWriteEvaluator rows,
+    RecordEvaluator records)
 {
     /// <summary>Test builds only: a record is staged although the rows that the transaction has read may have changed.</summary>
     public const string BugStagesMoved = "transactions.stages-moved";
@@ -27,6 +28,9 @@ internal sealed class IntentEvaluator(
 
     /// <summary>Test builds only: a copy that has waited for a lock does not look whether its keys were committed meanwhile.</summary>
     public const string BugTrustsWaiting = "transactions.trusts-waiting-copy";
+
+    /// <summary>Test builds only: the lock of a switch may lie below reads and versions of its prepared keys.</summary>
+    public const string BugSwitchIgnoresReads = "switches.ignores-reads";
 
     public NextStep Evaluate(PendingIntentWrite pending)
     {
@@ -102,7 +106,8 @@ internal sealed class IntentEvaluator(
             return new NextStep.Answer(heavy);
         }
 
-        if (existing is null && (FindDecided(operation) ?? view.RefuseForLostLock(pending)) is { } refused)
+        if (existing is null
+            && (FindDecided(operation) ?? view.RefuseForLostLock(pending) ?? view.RefuseSwitchLock(pending)) is { } refused)
         {
             pending.Result = pending.Result with { Refusal = refused };
         }
@@ -129,7 +134,11 @@ internal sealed class IntentEvaluator(
             return new NextStep.Answer(pending.Outcome(null));
         }
 
-        pending.Timestamp = WriteTimestamps.Choose(pending.Result.Newest, rows.NewestRead(operation.Writes), view.WriteFloor, operation.At);
+        // The lock of a switch stands for intents on any keys of the range.
+        var (newest, read) = pending.LocksSwitch && !PlantedBug.Is(BugSwitchIgnoresReads)
+            ? (clock.Now(), data.Reads.MaxRead(view.Descriptor.Span))
+            : (pending.Result.Newest, rows.NewestRead(operation.Writes));
+        pending.Timestamp = WriteTimestamps.Choose(HlcTimestamp.Later(newest, pending.Result.Newest), read, view.WriteFloor, operation.At);
         pending.Staged = operation.Stage is { } stage
             && (stage.MayMove || pending.Timestamp <= operation.At || PlantedBug.Is(BugStagesMoved));
         return rows.MustWaitForClock(pending.Timestamp)

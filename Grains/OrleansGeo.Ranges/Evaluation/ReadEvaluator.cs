@@ -144,8 +144,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                     Clock = clock.Now(),
                 };
             case RangeOperation.TransactionalScan { Fragment: { } fragment } scan:
-                return Refuse(PlainScanOf(scan)) ?? LongTransactionalScan.AnswerOf(
-                    Scan(PlainScanOf(scan) with { Fragment = fragment }, at, strong, record,
+                return Refuse(ReadOperations.PlainScanOf(scan)) ?? LongTransactionalScan.AnswerOf(
+                    Scan(ReadOperations.PlainScanOf(scan) with { Fragment = fragment }, at, strong, record,
                         PlantedBug.Is(BugBatchMoves) ? at : scan.AtLeast),
                     SettledAround(scan.Span.Intersect(view.Descriptor.Span).Start), clock.Now());
             case RangeOperation.TransactionalScan scan:
@@ -270,7 +270,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             return refusal;
         }
 
-        var span = scan.Span.Intersect(view.Descriptor.Span);
+        var span = data.Prepared.ReadablePart(scan, view.Descriptor.Span);
         if (scan.IsBulk || scan.ChangesAfter is not null)
         {
             Record(record, span, at);
@@ -306,7 +306,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
     // The answer depends on all rows of its batches. So one with a later row would move the timestamp of a transaction.
     private RowScan Plan(RangeOperation.Scan scan, HlcTimestamp at, HlcTimestamp? batchesAt = null) =>
-        new(scan.Span.Intersect(view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
+        new(data.Prepared.ReadablePart(scan, view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
         {
             Deleted = data.Rows.Deleted.Spans,
             Selector = scan.Fragment is { } work ? new FragmentSelector(work, at, new(scan.RowsMax, scan.BytesMax)) : null,
@@ -321,19 +321,20 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     // This trial must not add deleted spans: the scan that answers would skip them, and get further than was checked.
     private HlcTimestamp TimeOf(RangeOperation.TransactionalScan scan, HlcTimestamp upTo)
     {
-        var trial = data.Rows.Mvcc.Continue(data.Storage, Plan(PlainScanOf(scan), scan.AtLeast), data.Rows.Limits.PieceWork);
+        var plan = Plan(ReadOperations.PlainScanOf(scan), scan.AtLeast);
+        var trial = data.Rows.Mvcc.Continue(data.Storage, plan, data.Rows.Limits.PieceWork);
         return data.Rows.FindChanged(trial.Read, scan.AtLeast, upTo) is null ? scan.AtLeast : upTo;
     }
 
     private RangeOutcome ReadForTransaction(RangeOperation.TransactionalScan operation, HlcTimestamp at)
     {
-        if (Refuse(PlainScanOf(operation)) is { } refusal)
+        if (Refuse(ReadOperations.PlainScanOf(operation)) is { } refusal)
         {
             return refusal;
         }
 
         // It stays on the node's thread, because its timestamp depends on its rows. So it ends after one piece.
-        var rows = data.Rows.Begin(Plan(PlainScanOf(operation), at), data.Rows.Limits.PieceWork);
+        var rows = data.Rows.Begin(Plan(ReadOperations.PlainScanOf(operation), at), data.Rows.Limits.PieceWork);
         data.Reads.Record(rows.Read, at);
         view.NoteScanned(rows.Read);
         var settled = SettledAround(operation.Span.Intersect(view.Descriptor.Span).Start);
@@ -342,9 +343,6 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             Clock = clock.Now(),
         };
     }
-
-    private static RangeOperation.Scan PlainScanOf(RangeOperation.TransactionalScan scan) =>
-        new(scan.Span, null, scan.Descending, scan.RowsMax, scan.BytesMax);
 
     private ImmutableArray<FoundValue> ReadForTransaction(ImmutableArray<Key> keys, HlcTimestamp at) =>
         ImmutableArray.CreateRange(keys, static (key, read) => read.Self.ReadForTransaction(key, read.At), (Self: this, At: at));
@@ -361,7 +359,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     {
         var span = data.Intents.FreeAround(key, view.Descriptor.Span);
         return PlantedBug.Is(BugIntentsAreNews) ? view.Descriptor.Span
-            : !view.HasUnappliedWrites(span) ? span
+            : !view.HasUnappliedWrites(span) && data.Intents.SwitchLock is null ? span
             : default;
     }
 

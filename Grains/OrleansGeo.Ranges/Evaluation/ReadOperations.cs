@@ -25,6 +25,9 @@ internal static class ReadOperations
         ? [scan.Span]
         : [.. KeysOf(operation).Select(KeySpan.Of), .. SpansOf(operation)];
 
+    public static RangeOperation.Scan PlainScanOf(RangeOperation.TransactionalScan scan) =>
+        new(scan.Span, null, scan.Descending, scan.RowsMax, scan.BytesMax);
+
     // The timestamp up to which a read waits for intents. A question for the time reads no rows, so it waits only for those that it found.
     public static HlcTimestamp AwaitedBy(RangeOperation operation, ReadStart start) =>
         operation is RangeOperation.LatestTimestamp ? start.At : HighestOf(operation, start.Latest);

@@ -29,6 +29,9 @@ internal interface IRangeView
     /// <inheritdoc cref="RangeLocks.RefuseIfLost"/>
     RangeOutcome.Refused? RefuseForLostLock(PendingChange request);
 
+    /// <inheritdoc cref="SwitchSteps.RefuseLock"/>
+    RangeOutcome.Refused? RefuseSwitchLock(PendingIntentWrite request);
+
     /// <inheritdoc cref="LockGrants.IsLost"/>
     bool IsLockLost(TransactionId owner, Key key, LockGrant grant);
 
@@ -74,7 +77,10 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
     public RangeOutcome? RefuseForRowLocks(PendingChange request) =>
         node.IncomingRequests.RowLocks.Against(request.Caller, request.Writes) is { } locked && RefuseForLostLock(request) is null
             ? locked
-            : null;
+            : replica.Switch.Pause.Against(request.Caller, request.Writes);
+
+    public RangeOutcome.Refused? RefuseSwitchLock(PendingIntentWrite request) =>
+        request.LocksSwitch ? replica.Switch.Steps.RefuseLock(request) : null;
 
     public RangeOutcome.Refused? RefuseForLostLock(PendingChange request) => replica.Locks.RefuseIfLost(request);
 

@@ -41,6 +41,14 @@ internal sealed class LoggedVersions(LogIndex behind)
                 _versions[(key, write.Timestamp)] = Stored(value);
             }
         }
+        else if (kind == CommandKind.Switch && entry.Index > behind)
+        {
+            var command = RangeCommand.ReadSwitch(entry.Payload.Span);
+            foreach (var write in command.Unfolded)
+            {
+                _versions[(write.Key, command.UnfoldedAt)] = Stored(write.Value.IsEmpty ? null : write.Value.ToArray());
+            }
+        }
         else if (kind == CommandKind.Transact)
         {
             _command.Decode(entry.Payload.Span);

@@ -19,7 +19,7 @@ internal sealed class MergeOffers(Node node, RangeReplica replica)
     /// <summary>Test builds only: a range is frozen although it has intents.</summary>
     public const string BugFreezesIntents = "merges.freezes-intents";
 
-    private bool IsIdle => replica.Applied == replica.Core.LastIndex && replica.Sequencer.IsIdle
+    private bool IsIdle => replica.Applied == replica.Core.LastIndex && replica.Sequencer.IsIdle && replica.Data.Prepared.State is null
         && ((replica.Data.Intents.Count == 0 && !replica.Data.Records.HasUnfinished) || PlantedBug.Is(BugFreezesIntents));
 
     public bool RefusesAsFrozen(RangeOperation operation) =>
@@ -31,7 +31,7 @@ internal sealed class MergeOffers(Node node, RangeReplica replica)
         if (options.MergeAfterMicros == 0 || replica.Id == SystemKeys.RangeId
             || descriptor.Span.Start == TableKeys.Span(descriptor.PartitionId).Start
             || !replica.Load.IsLow(options.MergeRequestsPerSecond, node.Load.MergeMax, options.MergeAfterMicros, now)
-            || !MergeRules.IsSettled(descriptor) || !node.Housekeeping.TryBeginMergeOffer())
+            || !MergeRules.IsSettled(descriptor) || replica.Data.Prepared.State is not null || !node.Housekeeping.TryBeginMergeOffer())
         {
             return;
         }

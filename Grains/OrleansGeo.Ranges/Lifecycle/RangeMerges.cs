@@ -75,9 +75,10 @@ internal sealed class RangeMerges(Node node, RangeReplica replica)
 
     public void Run(PendingMerge pending)
     {
-        // The threshold of the merged range must lie below every version that this range may still write.
+        // The threshold of the merged range must lie below every version that this range may still write. A switch would seem to
+        // be complete for the new keys too.
         var (right, data) = (pending.Right, replica.Data);
-        if (!replica.MayServe() || !IsOfferedBy(right)
+        if (!replica.MayServe() || !IsOfferedBy(right) || data.Prepared.State is not null
             || right.Threshold > HlcTimestamp.Later(data.Threshold, data.BelowIntents(replica.Timestamps.Resolved().Resolved))
             || !node.Clock.TryObserve(right.Served))
         {

@@ -16,6 +16,9 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
     /// <summary>Test builds only: a split that is applied late creates a replica that the node has removed before.</summary>
     public const string BugRevivesRemoved = "merges.revives-removed";
 
+    /// <summary>Test builds only: a range is split while its switch is locked.</summary>
+    public const string BugSplitsLocked = "switches.splits-locked";
+
     private static readonly RangeOutcome.Unsuitable s_noKey = new("the range has no key to split at");
 
     private bool _splitAsked;
@@ -84,7 +87,9 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
             return;
         }
 
-        if (descriptor.Configuration.IsJoint || replica.Merges.IsMergeUnpublished)
+        // The lock of a switch would cover only one half.
+        if (descriptor.Configuration.IsJoint || replica.Merges.IsMergeUnpublished
+            || (replica.Data.Intents.SwitchLock is not null && !PlantedBug.Is(BugSplitsLocked)))
         {
             replica.Sequencer.Finish(pending, RangeOutcome.Unsuitable.CreateTemporary("the range is being reconfigured"));
             return;

@@ -70,7 +70,7 @@ internal sealed class ReplicaRecovery(Node node, RangeReplica replica)
         var leads = !replica.Stopped && !replica.MergeState.IsFrozen
             && (replica.Core.IsLeader ? replica.MayServe() : replica.Core.Leader.IsSome && node.IsLive(replica.Core.Leader));
         return new(
-            replica.Descriptor!, replica.Core.TermAt(end), end, replica.Timestamps.Resolved().Resolved, replica.Data.Intents.Earliest,
+            replica.Descriptor!, replica.Core.TermAt(end), end, replica.Timestamps.Resolved().Resolved, replica.Data.EarliestPending,
             leads ? replica.Core.Leader : NodeId.None, replica.Core.IsLogOnly);
     }
 
@@ -158,6 +158,11 @@ internal sealed class ReplicaRecovery(Node node, RangeReplica replica)
             {
                 var write = RangeCommand.ReadWrite(entry.Payload.Span);
                 written.UnionWith(write.Operations.Select(operation => (operation.Key, write.Timestamp)));
+            }
+            else if (kind == CommandKind.Switch)
+            {
+                var step = RangeCommand.ReadSwitch(entry.Payload.Span);
+                written.UnionWith(step.Unfolded.Select(write => (write.Key, step.UnfoldedAt)));
             }
             else if (kind == CommandKind.Transact)
             {

@@ -5,8 +5,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The parts of a snapshot that have arrived. A small snapshot stays in memory. In a larger one, versions and request records go to the
-/// disk as sorted runs, beside the node's thread. Intents and transaction records always stay in memory, as they do in a replica.
+/// The parts of a snapshot that have arrived. A small snapshot stays in memory. In a larger one, versions, request records and
+/// prepared writes go to the disk as sorted runs, beside the node's thread. The rest always stays in memory, as it does in a replica.
 /// </summary>
 internal sealed class StagedSnapshot
 {
@@ -167,8 +167,8 @@ internal sealed class StagedSnapshot
     }
 
     private bool MustGoToDisk(Stretch stretch, long bytes) =>
-        stretch.Space is MvccKey.Prefix or RequestRecordKey.Prefix && MemoryBytes + bytes > _node.Options.SnapshotMemoryBytes
-        && !PlantedBug.Is(BugStaysInMemory);
+        stretch.Space is MvccKey.Prefix or RequestRecordKey.Prefix or SwitchKeys.WritePrefix
+        && MemoryBytes + bytes > _node.Options.SnapshotMemoryBytes && !PlantedBug.Is(BugStaysInMemory);
 
     private void WriteBeside(Action write, long bytes)
     {

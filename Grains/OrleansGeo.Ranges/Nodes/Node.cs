@@ -109,6 +109,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public int ListedKeysMax => Options.WorkLimits.ListedKeysMax;
 
+    public int SwitchKeysMax => Options.WorkLimits.SwitchKeysMax;
+
     public TimeProvider Time => Clock.Time;
 
     public ReadOnlyMemory<byte> TokenSecret => Identity.TokenSecret;

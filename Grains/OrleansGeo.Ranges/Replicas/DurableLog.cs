@@ -207,7 +207,7 @@ internal sealed class DurableLog
         EntryKind.LeaderStart => generation,
         EntryKind.Command => RangeCommand.KindOf(entry.Payload.Span) switch
         {
-            CommandKind.Write or CommandKind.Transact or CommandKind.Collect or CommandKind.Advance => generation,
+            CommandKind.Write or CommandKind.Transact or CommandKind.Collect or CommandKind.Advance or CommandKind.Switch => generation,
             CommandKind.Merge => Math.Max(generation, RangeCommand.ReadMerge(entry.Payload.Span).Range.Generation) + 1,
             _ => generation + 1,
         },

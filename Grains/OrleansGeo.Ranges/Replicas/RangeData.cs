@@ -26,6 +26,11 @@ internal sealed class RangeData(RowStorage rows)
 
     public RecordTable Records { get; } = new();
 
+    public PreparedWrites Prepared => field ??= new(rows, Intents);
+
+    /// <summary>The earliest timestamp at which a version may still appear, from an intent or a switch; the maximum if none may.</summary>
+    public HlcTimestamp EarliestPending => HlcTimestamp.Earlier(Intents.Earliest, Prepared.From);
+
     /// <summary>The timestamps at which this replica has read keys as the leader.</summary>
     public TimestampCache Reads { get; } = new(65_536, 16 << 20, HlcTimestamp.Zero);
 
@@ -52,7 +57,7 @@ internal sealed class RangeData(RowStorage rows)
     /// <summary>
     /// The newest timestamp at which every key can be read here: the resolved timestamp, and below every intent that is not resolved yet.
     /// </summary>
-    public HlcTimestamp BelowIntents(HlcTimestamp resolved) => HlcTimestamp.Earlier(resolved, Intents.Earliest.Previous);
+    public HlcTimestamp BelowIntents(HlcTimestamp resolved) => HlcTimestamp.Earlier(resolved, EarliestPending.Previous);
 
     /// <summary>Gets the newest version of a key at or below a timestamp. An intent whose commit was announced counts as one.</summary>
     public bool TryGet(Key key, HlcTimestamp at, out MvccValue value)

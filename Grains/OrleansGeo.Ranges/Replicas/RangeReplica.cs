@@ -50,7 +50,7 @@ internal sealed class RangeReplica
         RecordCleanup = new(node, this);
         GlobalReads = new(node, this);
         Changes = new(node, this);
-        Locks = new(node, this);
+        (Locks, Switch) = (new(node, this), new(node, this));
         Applier = new(node, this);
         Content = new(node, this);
         Splits = new(node, this);
@@ -113,6 +113,8 @@ internal sealed class RangeReplica
     public ChangeScans Changes { get; }
 
     public RangeLocks Locks { get; }
+
+    public RangeSwitch Switch { get; }
 
     public EntryApplier Applier { get; }
 

@@ -13,7 +13,7 @@ internal sealed class ReplicaHousekeeping(Node node, RangeReplica replica)
         (replica.Leads && (!replica.IsPublished || replica.Merges.IsMerging || node.IsDraining(node.Id)))
         || replica.Data.Intents.Count > 0 || replica.RecordCleanup.HasWork() || replica.Requests.HasWaiting
         || (replica.Leads && replica.Descriptor is { IsWitnessLogTruncated: true })
-        || replica.Splits.MustSplit;
+        || replica.Splits.MustSplit || replica.Data.Prepared.State is not null;
 
     /// <summary>Checks the size of the range and which node should lead it, and cleans up.</summary>
     public void Run()
@@ -38,6 +38,11 @@ internal sealed class ReplicaHousekeeping(Node node, RangeReplica replica)
         replica.Garbage.StartIfDue();
         replica.RecordCleanup.Run();
         replica.Transactions.WatchAbandoned();
+        if (replica.Data.Prepared.State is not null)
+        {
+            replica.Switch.Steps.ContinueIfDue();
+        }
+
         replica.Placement.HandOver();
     }
 }

@@ -42,6 +42,8 @@ internal sealed class PendingIntentWrite(Caller caller, RangeOperation.WriteInte
 
     public bool Staged { get; set; }
 
+    public bool LocksSwitch { get; } = operation.Writes.Any(static write => write.IsSwitchLock);
+
     public RangeOutcome.IntentsWritten Outcome(WanPath? path) =>
         new(Timestamp, Result.Written(), Result.Checked, Staged, path) { Cleaned = Cleaned };
 }

@@ -24,6 +24,11 @@ internal sealed class Proposals(Node node, RangeReplica replica)
         .Sum(static pending => pending.Writes.Sum(static write => write.Key.Length)
             + pending.Result.Values.Sum(static value => value?.Length ?? 0));
 
+    /// <summary>The keys of all writes, intents and shared locks that are proposed but not yet applied.</summary>
+    public IEnumerable<Key> KeysInFlight(TransactionId besides) => _proposed.Values.OfType<PendingChange>()
+        .Where(pending => (pending as PendingIntentWrite)?.Transaction.Id != besides)
+        .SelectMany(static pending => pending.Writes, static (_, write) => write.Key);
+
     /// <summary>False if the proposal was refused. The caller then has its answer.</summary>
     public bool TryPropose(LatchedRequest request, byte[] command, params ReadOnlySpan<byte[]> further)
     {
@@ -83,10 +88,15 @@ internal sealed class Proposals(Node node, RangeReplica replica)
         {
             foreach (var write in change.Writes)
             {
-                if (!write.IsSharedLock)
+                if (!write.IsSharedLock || write.IsSwitchLock)
                 {
                     _inFlight.Remove(write.Key);
                 }
+            }
+
+            if (change is PendingIntentWrite { LocksSwitch: true })
+            {
+                replica.Data.Prepared.ProposedLock = null;
             }
         }
 
@@ -132,6 +142,7 @@ internal sealed class Proposals(Node node, RangeReplica replica)
         var proposed = _proposed.OrderBy(pair => pair.Key).Select(pair => pair.Value).ToArray();
         _proposed.Clear();
         _inFlight.Clear();
+        replica.Data.Prepared.ProposedLock = null;
         foreach (var request in proposed)
         {
             (request as PendingWrite)?.Replication.End(node.Time, "abandoned", true);
@@ -145,10 +156,15 @@ internal sealed class Proposals(Node node, RangeReplica replica)
     {
         for (var i = 0; i < writes; i++)
         {
-            if (!pending.Writes[i].IsSharedLock)
+            if (!pending.Writes[i].IsSharedLock || pending.Writes[i].IsSwitchLock)
             {
                 _inFlight[pending.Writes[i].Key] = pending.Timestamp;
             }
+        }
+
+        if (pending is PendingIntentWrite { LocksSwitch: true })
+        {
+            replica.Data.Prepared.ProposedLock = pending.Timestamp;
         }
 
         replica.Sequencer.Latches.AssignTimestamp(pending);

@@ -23,7 +23,7 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
             return;
         }
 
-        if (get.At is null && get.Keys.Length == 1)
+        if (get.At is null && get.Keys.Length == 1 && !replica.Switch.Gate.Stops(get))
         {
             ReadOne(caller, get);
             return;
@@ -110,6 +110,10 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         {
             node.Reply(caller, moved);
         }
+        else if (replica.Switch.Pause.Holds(request) || replica.Switch.Gate.Stops(request))
+        {
+            replica.Switch.Gate.Hold(caller, request);
+        }
         else if (!replica.Locks.MustLogDrops(caller, request) && node.IncomingRequests.RowLocks.TryLock(replica.Id, caller, request))
         {
             var grant = replica.Locks.Grant(request);
@@ -169,7 +173,8 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         }
 
         var (resolved, _) = replica.Timestamps.Resolved();
-        if (at <= resolved && (replica.Data.Intents.Count == 0 || replica.Data.FirstLock(operation, at) is null))
+        if (at <= resolved && (replica.Data.Intents.Count == 0 || replica.Data.FirstLock(operation, at) is null)
+            && !replica.Switch.Gate.Stops(operation))
         {
             var refusal = replica.Evaluators.Reads.OutOfRange(operation) as RangeOutcome
                 ?? replica.Evaluators.Schema.OutdatedReader(caller, operation);

@@ -28,7 +28,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
 
     /// <summary>True while requests wait that housekeeping must retry or drop.</summary>
     public bool HasWaiting => replica.Sequencer.HasWaitingWrites || replica.Sequencer.Parked.Count > 0
-        || replica.GlobalReads.HasWaitingReads || replica.AppliedWaiters.Count > 0;
+        || replica.GlobalReads.HasWaitingReads || replica.AppliedWaiters.Count > 0 || replica.Switch.Gate.HasWaiting;
 
     public void NoteAborted(TransactionId attempt) => _writes.NoteAborted(attempt);
 
@@ -133,6 +133,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             replica.Sequencer.WakeUnlocked();
             replica.Sequencer.Parked.Serve();
             replica.GlobalReads.ServeWaitingReads();
+            replica.Switch.Gate.ServeAfterTurn();
         }
     }
 
@@ -143,6 +144,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         replica.Sequencer.DropExpired();
         replica.GlobalReads.ServeWaitingReads();
         replica.AppliedWaiters.DropExpired();
+        replica.Switch.Gate.Retry();
     }
 
     /// <summary>Answers all requests when leadership ends.</summary>
@@ -152,6 +154,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         replica.Evaluators.Records.ForgetRemovals();
         replica.Proposals.Abandon();
         replica.Sequencer.Parked.Refuse();
+        replica.Switch.Gate.Refuse();
         replica.Sequencer.Latches.RunGranted();
     }
 
@@ -173,6 +176,13 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case PendingMerge merge:
                 replica.Merges.Run(merge);
                 break;
+            case PendingSwitch change:
+                Perform(change, replica.Switch.Steps.Evaluate(change));
+                break;
+            case var _ when replica.Data.Prepared.AreInTheWay && OperationOf(request) is { } stopped && replica.Switch.Gate.Stops(stopped):
+                replica.Switch.Gate.Hold(request.Caller, stopped);
+                replica.Sequencer.Release(request);
+                break;
             case PendingRead read when node.IncomingRequests.Operations.TryPostpone(replica, read):
                 break;
             default:
@@ -188,6 +198,15 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     }
 
     void IRequestRunner.Push(TransactionTag transaction) => replica.Transactions.Push(transaction);
+
+    private static RangeOperation? OperationOf(LatchedRequest request) => request switch
+    {
+        PendingRead read => read.Operation,
+        PendingWrite write => write.Write,
+        PendingIntentWrite intents => intents.Operation,
+        PendingPipeline pipeline => pipeline.Operation,
+        _ => null,
+    };
 
     // These requests concern the range as a whole, and none of its keys.
     private void HandleAboutRange(Caller caller, RangeOperation operation)
@@ -220,6 +239,12 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 break;
             case RangeOperation.Erase erase:
                 new RangeErasure(node, replica).Handle(caller, erase);
+                break;
+            case RangeOperation.BeginSwitch or RangeOperation.PrepareWrites or RangeOperation.DropSwitch or RangeOperation.ContinueSwitch:
+                replica.Switch.Steps.Handle(caller, operation);
+                break;
+            case RangeOperation.PauseWriters pause:
+                replica.Switch.Pause.Handle(caller, pause);
                 break;
             case RangeOperation.Status:
                 node.Reply(caller, replica.Describe());

@@ -68,6 +68,11 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             pending.Latch.Add(RecordLatch(operation.Transaction), LatchAccess.Write);
         }
 
+        if (pending.LocksSwitch)
+        {
+            pending.Latch.Add(SwitchSteps.Latch, LatchAccess.Write);
+        }
+
         Admit(pending);
     }
 

@@ -73,6 +73,10 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         return locks is null ? null : new([.. locks]);
     }
 
+    /// <summary>Returns the keys in a span that other transactions have locked.</summary>
+    public IEnumerable<Key> KeysIn(KeySpan span, TransactionId besides) => _table.Holders.Where(holder => holder.Owner.Id != besides)
+        .SelectMany(holder => holder.Keys.GetViewBetween(span.Start, span.End).Where(span.Contains));
+
     /// <summary>True if the owner now has all keys. Otherwise the request is answered, or enters its range again later.</summary>
     public bool TryLock(RangeId range, Caller caller, RangeOperation.LockRows request)
     {

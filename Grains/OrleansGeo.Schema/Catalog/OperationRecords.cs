@@ -28,6 +28,17 @@ internal static class OperationRecords
             GeoErrorKind.Overloaded, "too-many-operations",
             $"{GeoLimits.OperationsMax} operations are running, which is the limit; wait until one ends", RetryAfterMs: 5000);
 
+    /// <summary>Tries once, and briefly, to write the record of an operation that only shows the progress of other work.</summary>
+    public static async Task ReportAsync(this CatalogCommit commit, GatewayServices core, OperationRecord operation)
+    {
+        var scope = core.Host.NewRequest(TimeSpan.FromSeconds(1));
+        var write = operation.Version == HlcTimestamp.Zero ? Begin(operation) : Write(operation);
+        if ((await commit.WriteOnceAsync(scope, write)).Outcome is RangeOutcome.Written written)
+        {
+            await core.AwaitViewAsync(scope, written.Index);
+        }
+    }
+
     public static KeyWrite Begin(OperationRecord operation) =>
         new(WriteKind.Put, SystemKeys.Operation(operation.Id), operation.Encode(), Precondition.Absent);
 

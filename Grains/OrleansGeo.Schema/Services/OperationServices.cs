@@ -46,6 +46,7 @@ internal sealed class OperationServices
             Backups.Scheduler,
             drafts,
             new RewriteJob(core, commit),
+            new AbandonedMoves(core, commit),
             new DroppedDatabaseCleanup(core, commit),
             new TemporaryTableCleanup(core, commit),
             new DroppedTableCleanup(core, reader, commit, fences),

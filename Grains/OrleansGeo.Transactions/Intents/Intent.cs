@@ -13,7 +13,7 @@ namespace OrleansGeo.Transactions;
 /// <param name="Key">The key.</param>
 /// <param name="By">The transaction.</param>
 /// <param name="Timestamp">The timestamp from which the key is locked.</param>
-/// <param name="Value">The value; null for a deletion and for a shared lock.</param>
+/// <param name="Value">The value; null for a deletion, and for a shared lock other than that of a switch.</param>
 /// <param name="IsSharedLock">True if the key is read and not written.</param>
 internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp, byte[]? Value, bool IsSharedLock = false)
 {
@@ -33,6 +33,9 @@ internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp
     /// with the version. Until then, the lock keeps other attempts of the request from deciding it. A shared lock carries none.
     /// </summary>
     public RequestName Request { get; init => field = value.IsSome && !IsSharedLock ? value : RequestName.None; } = RequestName.None;
+
+    /// <summary>True for a shared lock that stands for all prepared writes of its range. See docs/adr/0100.</summary>
+    public bool IsSwitchLock => IsSharedLock && Value is not null;
 
     /// <summary>Returns the receipt of this intent.</summary>
     public Intent ToReceipt() => new(Key, By, Timestamp, null, IsSharedLock: true) { IsReceipt = true };

@@ -33,6 +33,9 @@ internal sealed class IntentTable
     /// <summary>The number of shared locks and receipts.</summary>
     public int Holds { get; private set; }
 
+    /// <inheritdoc cref="Intent.IsSwitchLock"/>
+    public Intent? SwitchLock { get; private set; }
+
     /// <summary>The size of all keys and values in bytes.</summary>
     public long Bytes { get; private set; }
 
@@ -156,6 +159,7 @@ internal sealed class IntentTable
         }
 
         Holds--;
+        SwitchLock = intent.IsSwitchLock ? null : SwitchLock;
         Forget(intent);
         return true;
     }
@@ -263,7 +267,7 @@ internal sealed class IntentTable
         _byTime.Clear();
         _atTime.Clear();
         _byTransaction.Clear();
-        (Holds, Bytes) = (0, 0);
+        (Holds, Bytes, SwitchLock) = (0, 0, null);
     }
 
     private static long SizeOf(Intent intent) => intent.Key.Length + (intent.Value?.Length ?? 0);
@@ -298,6 +302,7 @@ internal sealed class IntentTable
 
         locks.Add(shared);
         Holds++;
+        SwitchLock = shared.IsSwitchLock ? shared : SwitchLock;
     }
 
     private bool Remove(Key key)

@@ -169,6 +169,8 @@ internal sealed class ScenarioHost
     /// <summary>
     /// The first range whose replicas are not placed correctly, and why, according to a running node; null if there is none.
     /// </summary>
+    public bool HasSwitch() => SimWatch.HasSwitch(Cluster);
+
     public string? FirstMisplaced() => SimWatch.FirstMisplaced(Cluster);
 
     /// <summary>The last entry in the log of a table's leaseholder.</summary>

@@ -1,4 +1,5 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Cluster;
 
 namespace OrleansGeo.Simulation.Swarm;
@@ -11,6 +12,7 @@ namespace OrleansGeo.Simulation.Swarm;
 internal sealed class MovingTenants : SwarmFeature
 {
     private const string Moved = "tenants moved";
+    private const string Switched = "tenants moved by a switch";
     private const string Compared = "tenants compared";
     private const string Gathered = "tables that began to follow";
     private const string Database = "tenancy";
@@ -19,6 +21,7 @@ internal sealed class MovingTenants : SwarmFeature
     private const int Tenants = 3;
     private const int Issues = 8;
 
+    private int? _switchKeys;
     private long _notes;
     private string? _shown;
     private bool _exists;
@@ -27,9 +30,14 @@ internal sealed class MovingTenants : SwarmFeature
 
     public override ulong FirstSeed => 13_000_001;
 
-    public override IEnumerable<string> Events => [Moved, Compared, Gathered];
+    public override IEnumerable<string> Events => [Moved, Switched, Compared, Gathered];
 
     public override SimRunOptions? Configure(SimRunOptions options) => options.ThreeRegions ? options : null;
+
+    public override NodeOptions Tune(NodeOptions options) =>
+        options with { WorkLimits = options.WorkLimits with { SwitchKeysMax = _switchKeys ??= 1 + Prng.Below(8) } };
+
+    public override string? FirstUnsettled() => SimWatch.HasSwitch(Cluster) ? "a replica keeps a switch" : null;
 
     public override async Task SetUpAsync()
     {
@@ -112,6 +120,11 @@ internal sealed class MovingTenants : SwarmFeature
         {
             await SendAsync($"DELETE FROM tenants WHERE id = {tenant}");
             await SendAsync($"INSERT INTO tenants VALUES ({tenant})");
+        }
+        else if (Prng.Chance(0.6))
+        {
+            var isDone = await SendAloneAsync($"UPDATE tenants SET region = '{region}' WHERE id = {tenant}") is not null;
+            Run.World.Count(!isDone ? "tenants not moved" : SimWatch.HasSwitch(Cluster) ? Switched : Moved);
         }
         else if (await SendAsync($"INSERT INTO tenants VALUES ({tenant}) ON CONFLICT (id) DO UPDATE SET region = '{region}'") is not null)
         {

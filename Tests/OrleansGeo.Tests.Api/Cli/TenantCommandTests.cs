@@ -34,6 +34,28 @@ public sealed class TenantCommandTests(VirtualNodes nodes) : IClassFixture<Virtu
         Assert.Matches("what +erase 1 row of firms, with all followers", await _geo.OkAsync("tenant", "erase", "crm.firms", Name, "7"));
     }
 
+    [Theory]
+    [InlineData("uuid", "0b6e7c1a-52a4-4c5e-9d0f-3a1b2c3d4e5f", "0b6e7c1a-52a4-4c5e-9d0f-3a1b2c3d4e5f")]
+    [InlineData("date", "2027-01-10", "2027-01-10")]
+    [InlineData("bytea", "\\x0102", "AQI=")]
+    [InlineData("numeric", "1.50", "1.5")]
+    public async Task A_tenant_with_many_rows_moves_whatever_its_key_and_names_are(string type, string literal, string key)
+    {
+        var database = $"many_{type}";
+        await _geo.OkAsync("db", "create", database, "us-east1", "us-west1", "europe-west1");
+        await _geo.OkAsync("sql", database, $"""
+            CREATE TABLE firms ("the ""key" {type} PRIMARY KEY) LOCALITY REGIONAL BY ROW;
+            CREATE TABLE staff (id int PRIMARY KEY, firm {type}) LOCALITY REGIONAL BY ROW FOLLOWS firms (firm)
+            """);
+        await _geo.OkAsync("sql", database, $"""
+            INSERT INTO firms VALUES ('{literal}'); INSERT INTO staff SELECT i, '{literal}' FROM generate_series(1, 1001) i
+            """);
+
+        await _geo.OkAsync("tenant", "move", $"{database}.firms", key, "--to", "europe-west1");
+
+        Assert.Matches("europe-west1\\W+1001", await _geo.OkAsync("sql", database, "SELECT region, count(*) FROM staff GROUP BY 1"));
+    }
+
     [Fact]
     public async Task A_wrong_key_or_time_is_refused()
     {
@@ -44,6 +66,9 @@ public sealed class TenantCommandTests(VirtualNodes nodes) : IClassFixture<Virtu
             Assert.Matches("a value for each column", await _geo.FailAsync(ExitCodes.Failed, "tenant", command, "wrong.firms", Name));
         }
 
+        string[] move = ["tenant", "move", "wrong.firms", Name];
+        Assert.Matches("has no row", await _geo.FailAsync(ExitCodes.Failed, [.. move, "8", "--to", "us-west1"]));
+        Assert.Matches("mars", await _geo.FailAsync(ExitCodes.Failed, [.. move, "7", "--to", "mars"]));
         Assert.Matches("number", await _geo.FailAsync(ExitCodes.Usage, "row", "erase", "wrong.firms", Name, "seven"));
         Assert.Matches("'at'", await _geo.FailAsync(ExitCodes.Failed, "tenant", "restore", "wrong.firms", Name, "7", "--at", "noon"));
     }

@@ -1,5 +1,6 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
+using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -13,15 +14,16 @@ internal sealed class LockStory
     public const string ReadCommitted = "READ COMMITTED";
     public const int Europe = 7;
 
-    public LockStory(string locality = "regional")
+    public LockStory(string locality = "regional", Func<NodeOptions, NodeOptions>? tune = null)
     {
+        Host = new(880_042, tune, syncMicros: 200);
         Host.CreateItems(locality);
         Ok(Host.Query(1, "INSERT INTO items (id, u, n) SELECT i, i, 0 FROM generate_series(1, 4) i"));
     }
 
     public static TableRef Items { get; } = new(SqlHost.Database, "items");
 
-    public ScenarioHost Host { get; } = new(880_042, syncMicros: 200);
+    public ScenarioHost Host { get; }
 
     /// <summary>The nodes of the home region that do not have the lease of the table.</summary>
     public int[] Followers =>

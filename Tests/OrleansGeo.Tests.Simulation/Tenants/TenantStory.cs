@@ -1,3 +1,4 @@
+using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -25,8 +26,9 @@ internal sealed class TenantStory
             LOCALITY REGIONAL BY ROW FOLLOWS tenants (tenant)
         """;
 
-    public TenantStory()
+    public TenantStory(Func<NodeOptions, NodeOptions>? tune = null)
     {
+        Sessions = new(tune: tune);
         Run(East, Schema);
         Host.RunFor(5_000);
         foreach (var (node, id) in new[] { (East, 1), (Europe, 2) })
@@ -37,7 +39,7 @@ internal sealed class TenantStory
         }
     }
 
-    public LockStory Sessions { get; } = new();
+    public LockStory Sessions { get; }
 
     public ScenarioHost Host => Sessions.Host;
 

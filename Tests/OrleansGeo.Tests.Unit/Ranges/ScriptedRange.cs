@@ -130,6 +130,8 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
 
     public RangeOutcome.Refused? RefuseForLostLock(PendingChange request) => null;
 
+    public RangeOutcome.Refused? RefuseSwitchLock(PendingIntentWrite request) => null;
+
     public bool IsLockLost(TransactionId owner, Key key, LockGrant grant) => false;
 
     public RangeOutcome? RefuseForRowLocks(PendingChange request) => null;

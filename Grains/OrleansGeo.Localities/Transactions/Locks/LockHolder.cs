@@ -133,6 +133,7 @@ internal sealed class LockHolder(GatewayServices core, HlcTimestamp began)
             Serial = ++_serial,
             Strength = request.Strength,
             MayFollow = request.MayFollow,
+            Began = began,
         };
     }
 

@@ -14,7 +14,7 @@ internal static class CommitPlans
     {
         (ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks) = transaction.Patch is { } patch
             ? ([patch], [new(patch.Key, Precondition.Exists, null, false)])
-            : (WritesOf(transaction), ChecksOf(transaction));
+            : (WritesOf(transaction).AddRange(transaction.Switch?.Locks ?? []), ChecksOf(transaction));
         return new(anchor is { } first ? writes.Insert(0, KeyWrite.Nothing(first)) : writes, checks)
         {
             IsSizeChecked = transaction.Writes.Bytes > GeoLimits.TransactionBytesMax / 2

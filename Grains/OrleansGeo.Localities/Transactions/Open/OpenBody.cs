@@ -43,6 +43,8 @@ internal sealed class OpenBody : ITransactionBody
 
     public Func<RequestState, Task<GeoError?>>? Fence => _transaction.Fence;
 
+    public ICommittedSwitch? Switch => _transaction.Switch;
+
     /// <summary>True for statements of SQL, which run again after a conflict.</summary>
     public bool ChecksAreGuards { get; init; }
 
@@ -60,8 +62,9 @@ internal sealed class OpenBody : ITransactionBody
         _wasCalled = true;
 
         // After a conflict the writes go first too. Only a refused write gives the next attempt a position in the queue of its row.
-        // Row locks need an explicit commit, before which the reads are refreshed.
-        var mayWriteFirst = (isFirst && (IsStrict || !LockedKeys.IsEmpty || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow;
+        // Row locks and a switch need an explicit commit, before which the reads are refreshed.
+        var isExplicit = !LockedKeys.IsEmpty || Switch is not null;
+        var mayWriteFirst = (isFirst && (IsStrict || isExplicit || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow;
         if (mayWriteFirst && _transaction.Nearby is null)
         {
             return new(readAt, found, null, null);

@@ -95,6 +95,12 @@ internal sealed class TransactionState
     /// <summary>Returns the reason why it must not commit, or null. It is asked when its writes can no longer be missed.</summary>
     public Func<RequestState, Task<GeoError?>>? Fence { get; set; }
 
+    /// <summary>Null unless it is one statement, which may move a tenant with many rows.</summary>
+    public LargeMove? LargeMove { get; set; }
+
+    /// <summary>The switch that its commit includes; null for none.</summary>
+    public ICommittedSwitch? Switch { get; set; }
+
     /// <summary>The parents of the rows that it writes.</summary>
     public RequiredParents Parents { get; private set; } = new();
 

@@ -33,6 +33,9 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
     /// <inheritdoc cref="IGatewayHost.ListedKeysMax"/>
     public int ListedKeysMax { get; init; } = 6_400;
 
+    /// <inheritdoc cref="IGatewayHost.SwitchKeysMax"/>
+    public int SwitchKeysMax { get; init; } = 1_000;
+
     /// <summary>A write that has read so many bytes of stored rows, and has further keys, is sent back to be divided.</summary>
     public long StoredBytes { get; init; } = 2 << 20;
 

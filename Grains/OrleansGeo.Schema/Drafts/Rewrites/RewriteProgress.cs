@@ -92,19 +92,9 @@ internal sealed class RewriteProgress(GatewayServices core, DraftServices servic
 
     private IEnumerable<RangeDescriptor> RangesOf(KeySpan rows) => core.Router.TryCover(core.View, rows, out var ranges) ? ranges : [];
 
-    private async Task WriteAsync(OperationRecord? operation)
+    private Task WriteAsync(OperationRecord? operation)
     {
         _reportedAt = core.Host.Time.GetTimestamp();
-        if (operation is null)
-        {
-            return;
-        }
-
-        var scope = core.Host.NewRequest(s_period);
-        var write = operation.Version == HlcTimestamp.Zero ? OperationRecords.Begin(operation) : OperationRecords.Write(operation);
-        if ((await services.Commit.WriteOnceAsync(scope, write)).Outcome is RangeOutcome.Written written)
-        {
-            await core.AwaitViewAsync(scope, written.Index);
-        }
+        return operation is null ? Task.CompletedTask : services.Commit.ReportAsync(core, operation);
     }
 }

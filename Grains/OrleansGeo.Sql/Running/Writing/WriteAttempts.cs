@@ -37,6 +37,8 @@ internal sealed class WriteAttempts(PartRun run)
     // Statements that write nothing have nothing to record.
     private readonly RequestName _name = run.Anchor is null ? RequestName.None : run.Request.Name;
 
+    private readonly MoveAttempts? _move = MoveAttempts.Of(run);
+
     // Only a commit shows that an assumption was right.
     private bool _mayAssume = !run.Request.Part.IsRolledBack && !run.Prepared.Plan.CallsUseRows && !run.NeedsTransaction;
     private bool _needsLocks;
@@ -68,7 +70,9 @@ internal sealed class WriteAttempts(PartRun run)
         run.Request.Advisory?.Holder = _holder;
         try
         {
-            return await TransactionRetries.RunAsync(run.Core, run.Scope, this, static (self, round) => self.TryAsync(round));
+            var result = await TransactionRetries.RunAsync(run.Core, run.Scope, this, static (self, round) => self.TryAsync(round));
+            _move?.Result = result;
+            return result;
         }
         catch (StoreFailedException failure) when (failure.Error.Kind == GeoErrorKind.StorageFull && _name.IsSome)
         {
@@ -79,6 +83,7 @@ internal sealed class WriteAttempts(PartRun run)
         {
             run.Scope.Holder = null;
             _holder.ReleaseAll();
+            await (_move?.DisposeAsync() ?? default);
         }
     }
 
@@ -103,6 +108,19 @@ internal sealed class WriteAttempts(PartRun run)
         {
             // Planning may have taken all the time. Then nothing has conflicted.
             return run.Scope.Fail<SqlResults>(round == 0 ? SqlErrors.OutOfTime : ConflictsUntilDeadline());
+        }
+
+        if (_move is { IsLarge: true })
+        {
+            _holder.ReleaseAll();
+            if (await _move.PrepareAsync() is { } unprepared)
+            {
+                return run.Scope.Fail<SqlResults>(unprepared);
+            }
+
+            // The other writers are paused, so locks would only cost round trips. The name lets its own write pass.
+            _holder.KeepName();
+            round = _move.IsPrepared ? 0 : round;
         }
 
         if (round == RoundsWithoutLocks + 1 && Snapshots is not null && ForgetsQueries)
@@ -134,7 +152,7 @@ internal sealed class WriteAttempts(PartRun run)
     private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
         var state = NewTransactions.Begin(run.Core, run.Request.Whole.Database, _mayAssume && !RefusesNewMatches);
-        state.EndsWithRequest = true;
+        (state.EndsWithRequest, state.LargeMove) = (true, _move?.Begin());
         if (_snapshot is { } snapshot)
         {
             // The clock is above all that the earlier attempts have met.
@@ -142,12 +160,14 @@ internal sealed class WriteAttempts(PartRun run)
             state.FirstReads.Pinned = BlockSnapshot.PinnableOf(run.Core.View, run.Prepared.Plan.Tables, snapshot).ToHashSet();
         }
 
-        var transaction = new TransactionAccess(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
+        // The copy of a tenant is on this node.
+        var here = _move is { IsPrepared: true } ? run with { MayLeave = false } : run;
+        var transaction = new TransactionAccess(here, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
         var locking = transaction.Locks?.Transaction;
         locking?.BeginStatement(ForgetsQueries);
         locking?.AdoptLocks();
         locking?.Follower.IsAllowed = run.Prepared.Plan.UpdatesOneRow && _mayAssume && !_name.IsSome;
-        var statements = new RequestRun(run, transaction);
+        var statements = new RequestRun(here, transaction);
         SqlResults results;
         try
         {
@@ -164,6 +184,7 @@ internal sealed class WriteAttempts(PartRun run)
 
             state.FirstReads.Pinned = null;
             await (locking?.EndStatementAsync(hasFailed: false) ?? default);
+            SqlErrors.ThrowIf(await (_move?.JoinAsync(state) ?? default));
         }
         catch (StoreFailedException failure) when (LockErrors.IsDeadlock(failure.Error))
         {
