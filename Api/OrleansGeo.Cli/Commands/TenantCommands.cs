@@ -84,7 +84,7 @@ internal sealed class TenantCommands(CommandFactory cli)
             var moving = session.SendOnceAsync(request);
             if (await Task.WhenAny(moving, Task.Delay(s_briefMove, session.Cancellation)) != moving)
             {
-                session.WriteMessage("The move continues, also without this command. 'geo operation list' shows its progress.");
+                session.WriteMessage("The move continues, also without this command. 'geo ops list' shows its progress.");
             }
 
             await moving;

@@ -20,13 +20,16 @@ internal sealed class LargeMove(long table, int rowsMax)
     /// <summary>The reason why the statement cannot use a switch; null if it can.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>True if the transaction has left its followers to the prepared switch.</summary>
-    public bool IsUsed { get; set; }
-
-    /// <summary>The move for which the attempt has ended, because it needs a switch; null for none.</summary>
-    public TenantMove? Wanted { get; set; }
+    /// <summary>
+    /// The moves whose followers the transaction has left where they are. It can commit only with the prepared one. With others, it still
+    /// runs to its end, so that no row is copied for a statement that fails.
+    /// </summary>
+    public HashSet<TenantMove> Left { get; } = [];
 
     public int RowsMax => rowsMax;
+
+    /// <summary>Returns true if the transaction must leave the followers of a tenant where they are.</summary>
+    public bool TryLeave(TenantMove move) => (move == Prepared && Left.Add(move)) || Left.Contains(move);
 
     /// <summary>Returns the only tenant that some written rows move, if a switch could move it; else null.</summary>
     public (TenantWrite Row, TenantMove Move)? FindIn(TenantWrite[][] tables, WriteBuffer writes)

@@ -46,7 +46,7 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
     // Each round follows the moves of the one before.
     private async Task<ForeignKeyFault?> RunAsync(RequestState scope, TransactionState transaction, bool isEarly)
     {
-        var (written, fault) = (transaction.Writes.Unchecked, default(ForeignKeyFault));
+        var (before, fault) = (transaction.Writes, default(ForeignKeyFault));
         var (placed, large, rowsMax) = (new List<TenantWrite[]>(), default(TenantMove), transaction.Limits.RowsMax);
         for (var depth = 0; fault is null && !transaction.Writes.Unchecked.IsEmpty && !IsCutShort(depth); depth++)
         {
@@ -62,10 +62,9 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
 
             if (depth == 0 && transaction.LargeMove?.FindIn(tables, writes) is var (root, move))
             {
-                var isPrepared = move == transaction.LargeMove.Prepared;
-                transaction.LargeMove.IsUsed |= isPrepared;
-                (large, rowsMax) = isPrepared ? (null, rowsMax) : (move, writes.Rows + (2 * transaction.LargeMove.RowsMax));
-                tables = isPrepared ? [.. tables.Select(rows => rows.Except([root]).ToArray()).Where(rows => rows.Length > 0)] : tables;
+                var isLeft = transaction.LargeMove.TryLeave(move);
+                (large, rowsMax) = isLeft ? (null, rowsMax) : (move, Math.Min(rowsMax, writes.Rows + (2 * transaction.LargeMove.RowsMax)));
+                tables = isLeft ? [.. tables.Select(rows => rows.Except([root]).ToArray()).Where(rows => rows.Length > 0)] : tables;
             }
 
             foreach (var rows in tables)
@@ -74,13 +73,19 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
             }
         }
 
+        if (fault is { Error.Kind: GeoErrorKind.TooLarge } && large is not null && transaction.LargeMove!.Left.Add(large))
+        {
+            transaction.Writes = before;
+            return await RunAsync(scope, transaction, isEarly);
+        }
+
         if (fault is { Error.Kind: GeoErrorKind.TooLarge } && placed.Exists(static rows => Array.Exists(rows, IsMovedRoot)))
         {
-            fault = Exceed(transaction, fault, large);
+            fault = WithAdvice(fault, transaction.LargeMove);
         }
 
         fault ??= await new LocalChildrenWatch(core, steps, scope, transaction).RunAsync(placed);
-        transaction.Writes = transaction.Writes.With(written);
+        transaction.Writes = transaction.Writes.With(before.Unchecked);
         return fault;
 
         static bool IsCutShort(int depth) => depth > 0 && PlantedBug.Is(BugMovesOneLevel);
@@ -88,16 +93,9 @@ internal sealed class RowFollowing(GatewayServices core, KeySteps steps)
         static bool IsMovedRoot(TenantWrite row) => row.HasMoved && RowLayout.Of(row.Table).References.Following is null;
     }
 
-    // Ends the attempt, so that the next one can use a switch, or else says how the tenant could move.
-    private static ForeignKeyFault Exceed(TransactionState transaction, ForeignKeyFault fault, TenantMove? large)
+    private static ForeignKeyFault WithAdvice(ForeignKeyFault fault, LargeMove? large)
     {
-        if (large is not null)
-        {
-            transaction.LargeMove!.Wanted = large;
-            return new(OpenTransactionErrors.Conflict("the tenant has many rows"));
-        }
-
-        var advice = transaction.LargeMove?.Obstacle is { } obstacle
+        var advice = large?.Obstacle is { } obstacle
             ? $"a tenant of this size cannot move now, because {obstacle}"
             : "to move a tenant of this size, send an UPDATE of only its row, outside of a transaction block";
         return fault with { Error = fault.Error with { Detail = $"{fault.Error.Detail}; {advice}" } };

@@ -59,6 +59,10 @@ internal sealed class SwitchGate(Node node, RangeReplica replica)
     public IEnumerable<KeyWrite> Awaited(int countOfScan) =>
         _waiting.SelectMany(one => InTheWayOf(one.Operation).Take(ScanOf(one.Operation) is null ? int.MaxValue : countOfScan));
 
+    /// <summary>Returns a waiting scan that will probably read more than some rows; null if there is none.</summary>
+    public RangeOperation.Scan? FindLongScan(int rows) => _waiting.Select(static one => ScanOf(one.Operation))
+        .FirstOrDefault(scan => scan?.RowsMax >= rows || scan?.Fragment is { Reduces: true });
+
     /// <summary>Notes that the waiting requests may be able to run when storage shows the turn.</summary>
     public void NoteChange(GroupCommitBatch turn)
     {

@@ -27,6 +27,9 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
     public const string BugLocksUsedKeys = "switches.locks-used-keys";
 
     private const long AbandonedMicros = 30_000_000;
+    private const long RestMicrosMax = 2_000_000;
+    private const long FollowedMicros = 500_000;
+    private const int RestsPerStep = 10;
     private const int UnfoldedBytesMax = 512 << 10;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
@@ -36,6 +39,7 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
     private static readonly NextStep.Answer s_notNow = new(new RangeOutcome.ConditionChecked(false, MayHoldLater: true));
 
     private (Term Term, MonoTime At) _heard;
+    private (RangeOperation.Scan? Scan, MonoTime Until) _followed;
     private bool _isContinuing;
 
     public static Key Latch { get; } = new([SwitchKeys.StatePrefix]);
@@ -43,6 +47,9 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
     private PreparedWrites Prepared => replica.Data.Prepared;
 
     private bool IsLocked => replica.Data.Intents.SwitchLock is not null;
+
+    // The next pages of a long scan are unfolded while its answer is on the way.
+    private RangeOperation.Scan? FollowedScan => node.Clock.Mono() < _followed.Until ? _followed.Scan : null;
 
     private bool IsDue => Prepared.IsCommitted || (Prepared.State is not null && !IsLocked
         && _heard.Term == replica.Core.Term && node.Clock.Mono().MicrosSince(_heard.At) > AbandonedMicros);
@@ -62,9 +69,7 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
         _ when !replica.MayServe() => new NextStep.Redirect(replica.Lease.NotLeaseholder()),
         RangeOperation.BeginSwitch begin => Redirect(begin.Span) ?? Begin(pending, begin.Id),
         RangeOperation.PrepareWrites prepare => Redirect(prepare.Span) ?? Prepare(pending, prepare),
-        RangeOperation.DropSwitch drop => Redirect(drop.Span) ?? (Prepared.State?.Id != drop.Id || Prepared.IsCommitted
-            ? new NextStep.Answer(s_done)
-            : IsLocked ? s_notNow : Propose(pending, new(null), s_done)),
+        RangeOperation.DropSwitch drop => Redirect(drop.Span) ?? Drop(pending, drop.Id),
         _ => IsDue ? Propose(pending, Prepared.IsCommitted ? Unfold() : new(null), s_done) : s_refused,
     };
 
@@ -120,8 +125,8 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
         return true;
     }
 
-    private NextStep? Redirect(KeySpan span) =>
-        replica.AppliedWaiters.FindMissingPart(span) is { } moved ? new NextStep.Redirect(moved) : null;
+    private NextStep.Redirect? Redirect(KeySpan span) =>
+        replica.AppliedWaiters.FindMissingPart(span) is { } moved ? new(moved) : null;
 
     private bool Has(SwitchTicket ticket) => Prepared.State is { CommittedAt: null } state && state.Id == ticket.Id
         && state.Era == replica.Descriptor!.Era && (state.BegunAt <= ticket.BegunBy || PlantedBug.Is(BugAcceptsLateBegin));
@@ -155,11 +160,17 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
             : Propose(pending, new(state) { Prepared = writes }, s_done);
     }
 
+    private NextStep Drop(PendingSwitch pending, long id) => Prepared.State?.Id != id || Prepared.IsCommitted ? new NextStep.Answer(s_done)
+        : IsLocked ? s_notNow
+        : Propose(pending, new(null), s_done);
+
     // The keys for which requests wait come first, in a small entry.
     private SwitchCommand Unfold()
     {
         var (taken, keysMax) = (new SortedDictionary<Key, KeyWrite>(), node.SwitchKeysMax);
-        TryTake(taken, replica.Switch.Gate.Awaited(countOfScan: keysMax / 2), keysMax, out _);
+        _followed = replica.Switch.Gate.FindLongScan(keysMax) is { } scan ? (scan, node.Clock.Mono().AddMicros(FollowedMicros)) : _followed;
+        var ahead = FollowedScan is { } followed ? Prepared.InTheWayOf(followed, replica.Descriptor!.Span) : [];
+        TryTake(taken, replica.Switch.Gate.Awaited(countOfScan: 1 + (keysMax / 2)).Concat(ahead), keysMax, out _);
         var othersMax = taken.Count == 0 ? keysMax : 1 + (keysMax / 8);
         var isComplete = TryTake(taken, Prepared.In(replica.Descriptor!.Span), othersMax, out var last);
         return new(isComplete ? null : Prepared.State! with { Next = last!.Value.Successor })
@@ -175,12 +186,18 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
         try
         {
             await Task.Yield();
-            while (!node.IsStopped && !replica.Stopped && IsDue
-                && (await node.CallAsync(node.Id, replica.Id, new RangeOperation.ContinueSwitch(), s_timeout, CancellationToken.None))
-                .Outcome is RangeOutcome.ConditionChecked { Holds: true })
+            while (!node.IsStopped && !replica.Stopped && IsDue)
             {
+                var began = node.Clock.Mono();
+                var step = await node.CallAsync(node.Id, replica.Id, new RangeOperation.ContinueSwitch(), s_timeout, default);
+                if (step.Outcome is not RangeOutcome.ConditionChecked { Holds: true })
+                {
+                    return;
+                }
+
+                // The answer arrives inside the work of the replica.
                 await Task.Yield();
-                await RestAsync();
+                await RestAsync(node.Clock.Mono().MicrosSince(began));
             }
         }
         finally
@@ -189,10 +206,13 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
         }
     }
 
-    // Other requests get their turn, and a range that has grown gets the time to split.
-    private async Task RestAsync()
+    // A busy node takes longer for a step, and then rests longer. The way to the other voters is no work.
+    private async Task RestAsync(long stepMicros)
     {
-        for (var left = replica.Splits.MustSplit ? 20 : 1; left > 0 && !replica.Switch.Gate.HasWaiting; left--)
+        var voters = replica.Descriptor!.Configuration.Voters;
+        var wayMicros = voters.Select(voter => voter == node.Id ? 0 : node.RttMicros(voter) ?? 0).Order().ElementAt(voters.Length / 2);
+        var until = node.Clock.Mono().AddMicros(Math.Clamp(RestsPerStep * (stepMicros - wayMicros), 1, RestMicrosMax));
+        while (node.Clock.Mono() < until && !replica.Switch.Gate.HasWaiting && FollowedScan is null)
         {
             await Task.Delay(s_pause, node.Time);
         }

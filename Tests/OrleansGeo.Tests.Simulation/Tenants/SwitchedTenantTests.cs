@@ -117,10 +117,59 @@ public sealed class SwitchedTenantTests
     {
         _story.Run(Europe, insert);
 
-        _story.Run(Europe, Move);
+        Ok(Sessions.Finish(Begin(Europe)));
 
         Assert.All(new[] { East, Europe }, node => Assert.True(
             _story.Run(node, $"SELECT count(*) FROM comments WHERE issue = {issue} AND body IS NULL") == "1", "a child is missed"));
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(LinkedChildren.BugIgnoresChildren, "a child is missed")]
+    public void So_is_an_unchanged_reference_to_a_row_that_joins_the_tenant_from_a_third_region()
+    {
+        _story.Run(West, "INSERT INTO tenants VALUES (4); INSERT INTO issues VALUES (40, 4, 40)");
+        _story.Run(Europe, "INSERT INTO comments (tenant, issue) VALUES (3, 40)");
+        var (blocker, move) = BeginAndHold();
+        _story.Run(Europe, "UPDATE issues SET tenant = 2 WHERE id = 40");
+
+        Sessions.Send(blocker, "ROLLBACK");
+
+        Ok(Sessions.Finish(move));
+        Assert.True(_story.Run(East, "SELECT count(*) FROM comments WHERE issue = 40") == "1", "a child is missed");
+    }
+
+    [Fact]
+    [Long]
+    public void A_move_that_a_trigger_refuses_sends_no_row()
+    {
+        _story.Run(East, """
+            CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''it stays''; END';
+            CREATE TRIGGER refuse AFTER UPDATE ON tenants FOR EACH ROW EXECUTE FUNCTION refuse()
+            """);
+        var isSent = false;
+        Host.Cluster.Net.Observer = envelope => isSent |= envelope.Messages
+            .Any(static message => OperationOf(message) is RangeOperation.PrepareWrites { Writes.IsEmpty: false });
+
+        Assert.Equal("P0001", Sessions.Finish(Begin(Europe)).State());
+
+        Assert.False(isSent, "rows were copied");
+    }
+
+    [Fact]
+    [Long]
+    public void The_erasure_of_another_tenant_makes_the_copy_begin_again()
+    {
+        var (blocker, move) = BeginAndHold();
+        Ok(Host.Ask(East, store => store.SteerOperationAsync(Operation!.Id, OperationCommand.Pause, SqlHost.Patient, default)));
+        Sessions.Send(blocker, "ROLLBACK");
+        Ok(Host.Ask(East, store => store.EraseRowsAsync(NameOf("tenants"), [[Datum.FromInt64(3)]], SqlHost.Patient, default)));
+        Host.RunUntil(() => Host.Cluster.View.RangesByStart.Values.Any(static one => one.ErasureSeal != default), 200_000, "no seal");
+
+        Ok(Host.Ask(East, store => store.SteerOperationAsync(Operation!.Id, OperationCommand.Resume, SqlHost.Patient, default)));
+
+        Ok(Sessions.Finish(move));
+        AssertMoved();
     }
 
     [Fact]
@@ -130,7 +179,7 @@ public sealed class SwitchedTenantTests
     {
         var key = _story.Run(Europe, "SELECT max(id) FROM comments");
 
-        _story.Run(Europe, Move);
+        Ok(Sessions.Finish(Begin(Europe)));
 
         Assert.True(_story.StateOf(Europe, $"INSERT INTO comments (id, tenant) VALUES ({key}, 3)") == "23505", "a key exists twice");
     }
@@ -171,7 +220,8 @@ public sealed class SwitchedTenantTests
         [
             "BEGIN ISOLATION LEVEL READ COMMITTED", $"UPDATE labels SET name = name WHERE issue = {issue}",
             $"INSERT INTO log (tenant, note) VALUES ({tenant}, 'busy')",
-            $"INSERT INTO issues VALUES ({1_000 + ++next}, {tenant}, {-next})", "COMMIT",
+            tenant == 2 ? $"INSERT INTO issues VALUES ({1_000 + ++next}, 2, {-next})" : "UPDATE issues SET number = 1 WHERE id = 30",
+            "COMMIT",
         ];
         
         // After the move, a statement from Europe has the round trips to America too. These are no pause.
@@ -180,6 +230,7 @@ public sealed class SwitchedTenantTests
             var (session, commits, slowest) = (Sessions.Connect(Europe), 0, new double[2]);
             for (; !hasEnded; commits++)
             {
+                await Task.Delay(TimeSpan.FromMilliseconds(tenant == 2 ? 0 : 50), Host.Time);
                 foreach (var statement in Work(tenant, issue))
                 {
                     var (began, phase) = (Host.Time.GetTimestamp(), hasMoved ? 1 : 0);
@@ -194,7 +245,7 @@ public sealed class SwitchedTenantTests
         (int Tenant, int Issue)[] rows = [(2, 100), (2, 101), (2, 102), (3, 30)];
         var writers = Array.ConvertAll(rows, row => Sessions.Start(() => RepeatAsync(row.Tenant, row.Issue)));
         Host.RunFor(1_000);
-        var moved = Sessions.Finish(Begin(node, timeoutSeconds: 20));
+        var moved = Sessions.Finish(Begin(node, timeoutSeconds: 61));
         hasMoved = true;
         Host.RunFor(2_000);
         hasEnded = true;
@@ -280,7 +331,7 @@ public sealed class SwitchedTenantTests
             """);
         var before = Dump();
 
-        Assert.True(_story.StateOf(Europe, Move) == state, "the trigger has not failed, or has failed wrongly");
+        Assert.True(Sessions.Finish(Begin(Europe)).State() == state, "the trigger has not failed, or has failed wrongly");
 
         Assert.Equal(state is not null, before == Dump());
         AssertMoved(state is null ? "us-east1" : "europe-west1");

@@ -15,22 +15,32 @@ internal sealed class MoveCalls(GatewayServices core, RequestState scope, MovedT
 {
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(10);
 
+    private readonly long _began = core.Host.Time.GetTimestamp();
+
     public GatewayServices Core => core;
 
-    /// <summary>How long one call may fail.</summary>
-    public TimeSpan Patience { get; init; } = GatewayServices.LongWait;
+    /// <summary>The time for all calls together; null if only each single one has a limit.</summary>
+    public TimeSpan? Within { get; init; }
 
     /// <summary>Null if users cannot pause or cancel the calls.</summary>
     public MoveProgress? Progress { get; init; }
+
+    public static GeoError? ErrorOfScan(RangeOutcome? outcome) => outcome switch
+    {
+        RangeOutcome.Scanned => null,
+        RangeOutcome.TooOld old => TooOldErrors.Of(old.Oldest),
+        _ => CatalogReader.Unexpected(outcome),
+    };
 
     /// <summary>Repeats an attempt until it returns no error.</summary>
     public async Task RepeatAsync(Func<RequestState, Task<GeoError?>> attempt)
     {
         await AwaitTurnAsync();
-        var began = core.Host.Time.GetTimestamp();
+        var (began, patience) = Within is { } all ? (_began, all) : (core.Host.Time.GetTimestamp(), GatewayServices.LongWait);
         for (var round = 0; ; round++)
         {
-            var part = scope.Fork(Patience < s_callTimeout ? Patience : s_callTimeout);
+            var left = patience - core.Host.Time.GetElapsedTime(began);
+            var part = scope.Fork(left < s_callTimeout ? left : s_callTimeout);
             part.Schema.ForgetTables();
             tables.AddTo(part);
             var error = await attempt(part);
@@ -44,13 +54,13 @@ internal sealed class MoveCalls(GatewayServices core, RequestState scope, MovedT
                 return;
             }
 
-            if (await core.FollowSchemaAsync(scope.Fork(Patience), error) || !tables.AreCurrent(core.View))
+            if (await core.FollowSchemaAsync(scope.Fork(left), error) || !tables.AreCurrent(core.View))
             {
                 throw new MoveStoppedException(null);
             }
 
-            if (scope.IsOver || error.Kind is < GeoErrorKind.Overloaded or GeoErrorKind.StorageFull
-                || core.Host.Time.GetElapsedTime(began) > Patience)
+            if (scope.IsOver || error.Kind is < GeoErrorKind.Overloaded or GeoErrorKind.StorageFull or GeoErrorKind.TooOld
+                || core.Host.Time.GetElapsedTime(began) > patience)
             {
                 throw new MoveStoppedException(error);
             }

@@ -76,5 +76,5 @@ internal sealed class MoveProgress(GatewayServices core, CatalogCommit commit, T
     private OperationRecord? Begin() => OperationRecords.TooMany(core) is not null ? null
         : new(_id, root.Database, root.Spec.Name, OperationState.Running, _began, null) { Job = new(Kind, what, []) };
 
-    private IEnumerable<RangeDescriptor> RangesOf(KeySpan rows) => core.Router.TryCover(core.View, rows, out var ranges) ? ranges : [];
+    private List<RangeDescriptor> RangesOf(KeySpan rows) => core.Router.TryCover(core.View, rows, out var ranges) ? ranges : [];
 }

@@ -18,7 +18,8 @@ internal sealed class MovedTable(SystemView view, ForeignKey following, string f
     public ForeignKey[] KeysByValue { get; } = [.. ForeignKey.To(view, following.Child).Where(static key => key.Parent.Index is not null)];
 
     /// <summary>Returns the grant that must end when a row leaves; null if the table has no <see cref="KeyBlock"/>s.</summary>
-    public Key? GrantOf(Datum[] row) => KeyBlock.AreUsedBy(_layout) ? KeyBlock.Of(row[_layout.KeyPositions[0]].AsInt64()).GrantIn(Source) : null;
+    public Key? GrantOf(Datum[] row) =>
+        KeyBlock.AreUsedBy(_layout) ? KeyBlock.Of(row[_layout.KeyPositions[0]].AsInt64()).GrantIn(Source) : null;
 
     /// <summary>Returns the writes of the row and its index entries, in both partitions.</summary>
     /// <exception cref="MoveStoppedException">The row is not allowed in the new region.</exception>

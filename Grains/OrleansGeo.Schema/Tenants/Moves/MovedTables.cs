@@ -65,6 +65,7 @@ internal sealed class MovedTables
         var writes = transaction.Writes;
         return transaction.ChildSearches.IsEmpty && writes.Find(Move.From) is { Value: null }
             && Tenant.Root.In(Move.To) is { } place && writes.Find(place)?.Value is not null
+            && Read.All(table => writes.CountIn(RowsOf(table)) == 0)
             && Followers.TrueForAll(table => writes.CountIn(TableKeys.Span(table.Source)) == 0
                 && (writes.CountIn(TableKeys.Span(table.Target)) == 0
                     || !RowLayout.Of(table.Table).Indexes.Any(static index => index is { Spec.Unique: true, IsUniqueInTenant: true })));

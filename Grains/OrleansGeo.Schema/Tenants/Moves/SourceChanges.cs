@@ -27,12 +27,15 @@ internal sealed class SourceChanges(MoveCalls calls, MovedTables tables, HlcTime
         for (var bytes = 0L; after is not null && _unread.Count > 0 && bytes < KeptBytesMax;)
         {
             var pages = new List<RangeOutcome.Scanned>();
+            var ranges = _unread.Sum(span => calls.Core.Router.TryCover(calls.Core.View, span, out var known) ? known.Count : 1);
+            var share = (int)Math.Clamp((KeptBytesMax - bytes) / ranges, 1 << 10, PageBytes);
             await calls.RepeatAsync(async scope =>
             {
                 var answers = new List<RangeOutcome?>();
-                var failed = await SpansByRange.AskAsync(calls.Core, scope, _unread, ScanOf, end => answers.Add(end.Outcome));
+                var failed = await SpansByRange.AskAsync(
+                    calls.Core, scope, _unread, span => ScanOf(span) with { BytesMax = share }, end => answers.Add(end.Outcome));
                 pages = [.. answers.OfType<RangeOutcome.Scanned>()];
-                return failed ?? answers.Select(ErrorOf).FirstOrDefault(static error => error is not null);
+                return failed ?? answers.Select(MoveCalls.ErrorOfScan).FirstOrDefault(static error => error is not null);
             });
             _kept.AddRange(pages.Where(static page => !page.Rows.IsEmpty));
             _unread = [.. pages.Select(RestOf).OfType<KeySpan>()];
@@ -60,13 +63,6 @@ internal sealed class SourceChanges(MoveCalls calls, MovedTables tables, HlcTime
         }
     }
 
-    private static GeoError? ErrorOf(RangeOutcome? outcome) => outcome switch
-    {
-        RangeOutcome.Scanned => null,
-        RangeOutcome.TooOld old => TooOldErrors.Of(old.Threshold),
-        _ => CatalogReader.Unexpected(outcome),
-    };
-
     private static bool EndsWithinKey(RangeOutcome.Scanned page) =>
         page is { Rows: [.., var last], Resume: { } rest } && rest.Start == last.Key;
 
@@ -85,7 +81,7 @@ internal sealed class SourceChanges(MoveCalls calls, MovedTables tables, HlcTime
     {
         CallEnd end = default;
         await calls.RepeatAsync(
-            async scope => (end = await calls.Core.AskAsync(scope, scan.Span.Start, scan)).Error ?? ErrorOf(end.Outcome));
+            async scope => (end = await calls.Core.AskAsync(scope, scan.Span.Start, scan)).Error ?? MoveCalls.ErrorOfScan(end.Outcome));
         return (RangeOutcome.Scanned)end.Outcome!;
     }
 

@@ -20,6 +20,8 @@ internal sealed class TenantCopy(MoveCalls calls, RowServices rows, MovedTables 
     // The rows of each table whose unchanged followers may have joined or left the tenant in this round.
     private readonly Dictionary<long, List<FoundValue>> _turned = [];
 
+    private readonly LinkedChildren _linked = new(calls, tables);
+
     private HlcTimestamp? _at;
 
     public TenantMembers Members { get; } = new(tables);
@@ -61,6 +63,7 @@ internal sealed class TenantCopy(MoveCalls calls, RowServices rows, MovedTables 
                 change => Members.NoteReferences(keys, change.Key, layout.Decode(change.After!))));
         }
 
+        await _linked.ExamineAsync(Members, at);
         await ranges.SendAsync();
         _turned.Clear();
         (_at, Position) = (at, null);
@@ -126,6 +129,11 @@ internal sealed class TenantCopy(MoveCalls calls, RowServices rows, MovedTables 
     {
         var row = change.After is null ? null : RowLayout.Of(table.Table).Decode(change.After);
         var belongs = Belongs(table, row);
+        if (_at is not null)
+        {
+            _linked.Note(table.Table, Members.Has(change.Key) ? change.Before : null, belongs ? row : null);
+        }
+
         if (belongs)
         {
             table.WritesOf(change.After!, row!).ForEach(ranges.Add);
@@ -143,10 +151,6 @@ internal sealed class TenantCopy(MoveCalls calls, RowServices rows, MovedTables 
 
         Rows += belongs ? 1 : -1;
         var isTransfer = change is { Before: not null, After: not null };
-        if (isTransfer)
-        {
-            Members.NoteTransfer(table.Table);
-        }
 
         // Under a foreign key, the followers of a new or deleted row have changed too.
         foreach (var key in _at is null ? [] : tables.Tenant.Tables.KeysTo(table.Table))
@@ -180,6 +184,9 @@ internal sealed class TenantCopy(MoveCalls calls, RowServices rows, MovedTables 
                 {
                     Withdraw(table, stored);
                     Take(table, new(stored.Key, stored, stored));
+
+                    // The row has not changed, so it is not compared with its other parents.
+                    Array.ForEach(Members.UncrossedOf(table.Table), Members.NoteCrossed);
                 }
             });
         }

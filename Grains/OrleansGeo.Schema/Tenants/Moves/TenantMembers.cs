@@ -37,9 +37,7 @@ internal sealed class TenantMembers(MovedTables tables)
         _crossed.UnionWith(keys.Where(key => tables.ParentOf(key, row) is { } parent && Has(parent) != belongs));
     }
 
-    /// <summary>Notes that an existing row has joined or left the tenant. The rows that are linked with it have not changed.</summary>
-    public void NoteTransfer(TableDescriptor table) =>
-        _crossed.UnionWith(tables.Watched.Where(key => key.Child.Id == table.Id || key.Parent.Table.Id == table.Id));
+    public void NoteCrossed(ForeignKey key) => _crossed.Add(key);
 
     private static UInt128 HashOf(Key key)
     {

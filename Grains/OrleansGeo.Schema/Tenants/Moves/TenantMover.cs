@@ -24,6 +24,7 @@ internal sealed class TenantMover(GatewayServices core, RowServices rows, Catalo
     private const int RoundsMax = 8;
     private const int ReportsPerKeepAlive = 5;
     private const int PausesMax = 10;
+    private const int NewCopiesMax = 5;
 
     private static readonly TimeSpan s_shortRound = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_confirmTimeout = TimeSpan.FromSeconds(1);
@@ -35,6 +36,7 @@ internal sealed class TenantMover(GatewayServices core, RowServices rows, Catalo
     private Task _reporting = Task.CompletedTask;
     private Task<MoveStoppedException?>? _lastRound;
     private int _attempts;
+    private int _newCopies;
     private bool _hasEnded;
 
     public TenantMove Move => move;
@@ -102,7 +104,7 @@ internal sealed class TenantMover(GatewayServices core, RowServices rows, Catalo
     public async Task<GeoError?> ConfirmAsync(RequestState scope, HlcTimestamp at)
     {
         // The scans may wait for a transaction that waits for the locks.
-        var hurried = new MoveCalls(core, scope, _work!.Tables) { Patience = s_confirmTimeout * Math.Min(_attempts, PausesMax) };
+        var hurried = new MoveCalls(core, scope, _work!.Tables) { Within = s_confirmTimeout * Math.Min(_attempts, PausesMax) };
         try
         {
             return PlantedBug.Is(BugSkipsConfirmation) || await _work.Copy.IsCurrentAsync(hurried, at) ? null : s_changed;
@@ -158,7 +160,10 @@ internal sealed class TenantMover(GatewayServices core, RowServices rows, Catalo
     {
         Obstacle = stopped.Obstacle;
         Drop();
-        return stopped.Error ?? (scope.IsOver ? MoveProgress.OutOfTime : null);
+
+        // An erasure, or a long pause, has removed versions since the last round. A new copy does not need them.
+        var isFinal = stopped.Error is not { Kind: GeoErrorKind.TooOld } || ++_newCopies > NewCopiesMax;
+        return (isFinal ? stopped.Error : null) ?? (scope.IsOver ? MoveProgress.OutOfTime : null);
     }
 
     private void Drop()

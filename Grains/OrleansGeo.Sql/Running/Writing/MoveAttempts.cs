@@ -18,12 +18,19 @@ internal sealed class MoveAttempts(PartRun run, long table) : IAsyncDisposable
     private bool _movesSeveral;
 
     /// <summary>True if the next attempt must call <see cref="PrepareAsync"/>.</summary>
-    public bool IsLarge => _last?.Wanted is not null || (_mover is not null && Obstacle is null);
+    public bool IsLarge => Wanted is not null || (_mover is not null && Obstacle is null);
 
     public bool IsPrepared => _mover is { IsPrepared: true };
 
     /// <summary>The answer of the statement, once it has one.</summary>
     public GeoResult<SqlResults>? Result { get; set; }
+
+    // A switch reads the rows of all tenants in the region. In a large table, that may take longer than one transaction would.
+    private bool IsPatient => run.Request.Whole.Sql.Connection is null
+        ? run.Scope.Deadline.MayProlong
+        : !(SessionSettings.StatementTimeoutOf(run.Request.Settings) <= GatewayServices.LongWait);
+
+    private TenantMove? Wanted => _last?.Left.Where(move => move != _last.Prepared).MinBy(static move => move.From);
 
     private string? Obstacle => _movesSeveral ? "the statement moves several tenants" : _mover?.Obstacle;
 
@@ -43,14 +50,14 @@ internal sealed class MoveAttempts(PartRun run, long table) : IAsyncDisposable
             return s_declined;
         }
 
-        _movesSeveral = _last is { IsUsed: true, Wanted: not null };
+        _movesSeveral = _last!.Left.Count > 1;
         if (_movesSeveral)
         {
             await EndAsync(Obstacle);
             return null;
         }
 
-        if (_last!.Wanted is { } wanted && wanted != _mover?.Move)
+        if (Wanted is { } wanted && wanted != _mover?.Move)
         {
             await EndAsync("the tenant was moved by another statement");
             _mover = new(run.Core, run.Rows, run.Sql.Drafts.Commit, run.Scope, wanted);
@@ -60,14 +67,17 @@ internal sealed class MoveAttempts(PartRun run, long table) : IAsyncDisposable
     }
 
     /// <summary>Returns the <see cref="TransactionState.LargeMove"/> of the next attempt.</summary>
-    public LargeMove Begin() => _last = new(table, run.Core.Host.SwitchKeysMax)
+    public LargeMove Begin() => _last = new(table, IsPatient ? run.Core.Host.SwitchKeysMax : TransactionLimits.OfStatements.RowsMax)
     {
         Prepared = IsPrepared ? _mover!.Move : null,
         Obstacle = Obstacle,
     };
 
     /// <summary>Call it before the commit. Returns null, or the error of the attempt.</summary>
-    public ValueTask<GeoError?> JoinAsync(TransactionState state) => _last!.IsUsed ? new(_mover!.JoinAsync(state)) : default;
+    public ValueTask<GeoError?> JoinAsync(TransactionState state) =>
+        Wanted is not null ? new(OpenTransactionErrors.Conflict("the tenant has many rows"))
+        : _last!.Left.Count > 0 ? new(_mover!.JoinAsync(state))
+        : default;
 
     // The record of the operation is stored in every region, and an error may quote values.
     public ValueTask DisposeAsync() => EndAsync(
