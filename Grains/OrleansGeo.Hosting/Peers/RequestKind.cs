@@ -25,7 +25,7 @@ internal static class RequestKinds
         RangeOperation.WriteIntents or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents
             or RangeOperation.ResolveAnnounced or RangeOperation.RefuseRequest or RangeOperation.CommitPipeline
-            or RangeOperation.BeginSwitch or RangeOperation.PrepareWrites or RangeOperation.DropSwitch => RequestKind.Transact,
+            or RangeOperation.Switch { Step: not SwitchStep.Pause } => RequestKind.Transact,
         RangeOperation.Split => RequestKind.Split,
         RangeOperation.Freeze => RequestKind.Merge,
         RangeOperation.TransferLeader => RequestKind.TransferLease,

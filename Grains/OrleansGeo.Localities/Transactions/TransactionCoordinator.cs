@@ -402,7 +402,7 @@ internal sealed partial class TransactionCoordinator(
             return changed;
         }
 
-        return body.Fence is { } fence && await fence(scope) is { } forbidden ? forbidden : null;
+        return await (body.Fence?.Invoke(scope) ?? Task.FromResult<GeoError?>(null));
     }
 
     // The reads or the parents of the attempt are not known to be valid at the timestamp of its commit.

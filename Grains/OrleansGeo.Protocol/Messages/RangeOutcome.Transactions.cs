@@ -83,6 +83,10 @@ internal closed partial record RangeOutcome
         internal FragmentResult? Result { get; init; }
     }
 
+    /// <summary>The answer to <see cref="SwitchStep.Begin"/>, with <see cref="SwitchState.BegunAt"/>.</summary>
+    [Encoded(234)]
+    public sealed record SwitchBegun(HlcTimestamp At) : RangeOutcome;
+
     /// <summary>Another attempt is executing the same request.</summary>
     [Encoded(19)]
     public sealed record Claimed(TransactionTag By) : RangeOutcome;

@@ -35,7 +35,7 @@ internal closed partial record RangeOperation
         [Since(3)]
         internal bool MayFollow { get; init; }
 
-        /// <summary>The age of the owner, for <see cref="PauseWriters"/>.</summary>
+        /// <summary>The age of the owner, for <see cref="SwitchStep.Pause"/>.</summary>
         [Since(4)]
         internal HlcTimestamp Began { get; init; }
     }

@@ -142,6 +142,10 @@ internal closed partial record RangeOperation
     [Encoded(33)]
     public sealed record Fence(KeySpan Span, int SchemaVersion) : RangeOperation;
 
+    /// <summary>A step of a switch, for a span that must be within the range. It needs <see cref="ClusterVersion.Fourth"/>.</summary>
+    [Encoded(234)]
+    public sealed record Switch(KeySpan Span, SwitchStep Step) : RangeOperation;
+
     /// <summary>Returns the newest timestamp at which the replica of the receiving node can serve.</summary>
     [Encoded(4)]
     public sealed record Freshness : RangeOperation;

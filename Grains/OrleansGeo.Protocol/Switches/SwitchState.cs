@@ -54,7 +54,7 @@ internal sealed record SwitchLock(SwitchTicket Ticket, KeySpan Span)
 [Encoded]
 internal sealed record SwitchCommand(SwitchState? State)
 {
-    /// <inheritdoc cref="RangeOperation.PrepareWrites.Writes"/>
+    /// <inheritdoc cref="SwitchStep.Prepare.Writes"/>
     public ImmutableArray<KeyWrite> Prepared { get; init; } = [];
 
     /// <summary>These prepared writes become versions.</summary>

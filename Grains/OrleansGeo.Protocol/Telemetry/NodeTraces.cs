@@ -117,8 +117,7 @@ internal static class NodeTraces
         RangeOperation.Fence => "fence",
         RangeOperation.ReadHistory => "read-history",
         RangeOperation.Erase => "erase",
-        RangeOperation.BeginSwitch or RangeOperation.PrepareWrites or RangeOperation.PauseWriters or RangeOperation.DropSwitch
-            or RangeOperation.ContinueSwitch => "switch",
+        RangeOperation.Switch => "switch",
         RangeOperation.CheckErased => "check-erased",
         RangeOperation.Freeze => "freeze",
         RangeOperation.FindSurvivors => "find-survivors",

@@ -240,11 +240,8 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.Erase erase:
                 new RangeErasure(node, replica).Handle(caller, erase);
                 break;
-            case RangeOperation.BeginSwitch or RangeOperation.PrepareWrites or RangeOperation.DropSwitch or RangeOperation.ContinueSwitch:
-                replica.Switch.Steps.Handle(caller, operation);
-                break;
-            case RangeOperation.PauseWriters pause:
-                replica.Switch.Pause.Handle(caller, pause);
+            case RangeOperation.Switch step:
+                replica.Switch.Handle(caller, step);
                 break;
             case RangeOperation.Status:
                 node.Reply(caller, replica.Describe());

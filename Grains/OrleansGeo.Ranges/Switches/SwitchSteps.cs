@@ -1,11 +1,12 @@
+using System.Diagnostics;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>A change of the switch, from its arrival until it is applied.</summary>
-internal sealed class PendingSwitch(Caller caller, RangeOperation operation) : PendingCommand(caller)
+internal sealed class PendingSwitch(Caller caller, RangeOperation.Switch operation) : PendingCommand(caller)
 {
-    public RangeOperation Operation { get; } = operation;
+    public RangeOperation.Switch Operation { get; } = operation;
 }
 
 /// <summary>
@@ -54,23 +55,15 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
     private bool IsDue => Prepared.IsCommitted || (Prepared.State is not null && !IsLocked
         && _heard.Term == replica.Core.Term && node.Clock.Mono().MicrosSince(_heard.At) > AbandonedMicros);
 
-    public void Handle(Caller caller, RangeOperation operation)
-    {
-        if (!replica.Requests.MustGoElsewhere(caller, operation))
-        {
-            var pending = new PendingSwitch(caller, operation);
-            pending.Latch.Add(Latch, LatchAccess.Write);
-            replica.Sequencer.Acquire(pending);
-        }
-    }
-
-    public NextStep Evaluate(PendingSwitch pending) => pending.Operation switch
+    public NextStep Evaluate(PendingSwitch pending) => pending.Operation.Step switch
     {
         _ when !replica.MayServe() => new NextStep.Redirect(replica.Lease.NotLeaseholder()),
-        RangeOperation.BeginSwitch begin => Redirect(begin.Span) ?? Begin(pending, begin.Id),
-        RangeOperation.PrepareWrites prepare => Redirect(prepare.Span) ?? Prepare(pending, prepare),
-        RangeOperation.DropSwitch drop => Redirect(drop.Span) ?? Drop(pending, drop.Id),
-        _ => IsDue ? Propose(pending, Prepared.IsCommitted ? Unfold() : new(null), s_done) : s_refused,
+        SwitchStep.Continue => IsDue ? Propose(pending, Prepared.IsCommitted ? Unfold() : new(null), s_done) : s_refused,
+        _ when replica.AppliedWaiters.FindMissingPart(pending.Operation.Span) is { } moved => new NextStep.Redirect(moved),
+        SwitchStep.Begin begin => Begin(pending, begin.Id),
+        SwitchStep.Prepare prepare => Prepare(pending, prepare),
+        SwitchStep.Drop drop => Drop(pending, drop.Id),
+        SwitchStep.Pause => throw new UnreachableException("a pause takes no latch"),
     };
 
     /// <summary>Returns null unless some intents include a lock of the switch that must be refused.</summary>
@@ -125,9 +118,6 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
         return true;
     }
 
-    private NextStep.Redirect? Redirect(KeySpan span) =>
-        replica.AppliedWaiters.FindMissingPart(span) is { } moved ? new(moved) : null;
-
     private bool Has(SwitchTicket ticket) => Prepared.State is { CommittedAt: null } state && state.Id == ticket.Id
         && state.Era == replica.Descriptor!.Era && (state.BegunAt <= ticket.BegunBy || PlantedBug.Is(BugAcceptsLateBegin));
 
@@ -143,9 +133,9 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
         return Propose(pending, new(new(id, now, replica.Descriptor!.Era)), new RangeOutcome.SwitchBegun(now));
     }
 
-    private NextStep Prepare(PendingSwitch pending, RangeOperation.PrepareWrites prepare)
+    private NextStep Prepare(PendingSwitch pending, SwitchStep.Prepare prepare)
     {
-        var (_, ticket, writes) = prepare;
+        var (ticket, writes) = prepare;
         if (!Has(ticket) || (!writes.IsEmpty && ticket.Round < Prepared.State!.Round && !PlantedBug.Is(BugAcceptsOldRound)))
         {
             return s_refused;
@@ -189,7 +179,7 @@ internal sealed class SwitchSteps(Node node, RangeReplica replica)
             while (!node.IsStopped && !replica.Stopped && IsDue)
             {
                 var began = node.Clock.Mono();
-                var step = await node.CallAsync(node.Id, replica.Id, new RangeOperation.ContinueSwitch(), s_timeout, default);
+                var step = await node.CallAsync(node.Id, replica.Id, new SwitchStep.Continue().In(default), s_timeout, default);
                 if (step.Outcome is not RangeOutcome.ConditionChecked { Holds: true })
                 {
                     return;

@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The <see cref="RangeOperation.PauseWriters"/> of a leaseholder. To new transactions, the keys seem to have row locks. So a writer gives
+/// The <see cref="SwitchStep.Pause"/> of a leaseholder. To new transactions, the keys seem to have row locks. So a writer gives
 /// up its intents before it waits, and no earlier transaction waits for it.
 /// </summary>
 internal sealed class WriterPause(Node node, RangeReplica replica)
@@ -14,24 +14,13 @@ internal sealed class WriterPause(Node node, RangeReplica replica)
     // A range with more locks and intents counts as busy, because each costs a search.
     private const int ExaminedMax = 20_000;
 
-    private RangeOperation.PauseWriters? _pause;
+    private SwitchStep.Pause? _pause;
     private MonoTime _until;
 
     private bool IsOn => _pause is not null && node.Clock.Mono() < _until && !PlantedBug.Is(BugHoldsNobody);
 
-    public void Handle(Caller caller, RangeOperation.PauseWriters pause)
+    public RangeOutcome Take(SwitchStep.Pause pause)
     {
-        if (replica.Requests.MustGoElsewhere(caller, pause))
-        {
-            return;
-        }
-
-        if (replica.AppliedWaiters.FindMissingPart(pause.Span) is { } moved)
-        {
-            node.Reply(caller, moved);
-            return;
-        }
-
         // A repetition does not prolong the pause, and a late copy does not begin it again.
         if (!(pause.Since <= _pause?.Since) || (pause.Since == _pause!.Since && pause.Ms == 0))
         {
@@ -39,7 +28,7 @@ internal sealed class WriterPause(Node node, RangeReplica replica)
             replica.At(_until, replica.Switch.Gate.Retry);
         }
 
-        node.Reply(caller, new RangeOutcome.ConditionChecked(pause.Ms == 0 || !IsInUse(Covers, lockOwner: default, attempt: default)));
+        return new RangeOutcome.ConditionChecked(pause.Ms == 0 || !IsInUse(Covers, lockOwner: default, attempt: default));
     }
 
     /// <summary>True if a request for row locks must wait.</summary>

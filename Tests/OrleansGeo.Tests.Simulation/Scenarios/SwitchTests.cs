@@ -30,7 +30,7 @@ public sealed class SwitchTests
         _host.RunFor(10_000);
         _span = _host.RangeOf(ScenarioHost.Zonal).Span;
         _owner = TagOf(1);
-        _ticket = new(7, Assert.IsType<RangeOutcome.SwitchBegun>(Ask(new RangeOperation.BeginSwitch(_span, 7))).At, Round: 1);
+        _ticket = new(7, Assert.IsType<RangeOutcome.SwitchBegun>(Ask(new SwitchStep.Begin(7).In(_span))).At, Round: 1);
         Assert.True(Prepare(_ticket, [.. Enumerable.Range(First, Count).Select(number => Put(number, 1))]));
     }
 
@@ -127,9 +127,9 @@ public sealed class SwitchTests
     [ShowsPlantedBug(SwitchSteps.BugAcceptsLateBegin, Locked)]
     public void A_switch_whose_owner_is_silent_is_dropped_and_stays_lost_after_a_late_copy_of_its_beginning()
     {
-        Assert.IsType<RangeOutcome.ConditionChecked>(Ask(new RangeOperation.BeginSwitch(_span, 8)));
+        Assert.IsType<RangeOutcome.ConditionChecked>(Ask(new SwitchStep.Begin(8).In(_span)));
         AwaitEnd();
-        Assert.IsType<RangeOutcome.SwitchBegun>(Ask(new RangeOperation.BeginSwitch(_span, _ticket.Id)));
+        Assert.IsType<RangeOutcome.SwitchBegun>(Ask(new SwitchStep.Begin(_ticket.Id).In(_span)));
 
         Assert.True(Lock() is null, Locked);
     }
@@ -213,7 +213,7 @@ public sealed class SwitchTests
     }
 
     private bool Prepare(SwitchTicket ticket, ImmutableArray<KeyWrite> writes) =>
-        Ask(new RangeOperation.PrepareWrites(_span, ticket, writes)) is RangeOutcome.ConditionChecked { Holds: true };
+        Ask(new SwitchStep.Prepare(ticket, writes).In(_span)) is RangeOutcome.ConditionChecked { Holds: true };
 
     private HlcTimestamp? Lock(TransactionTag? by = null) =>
         (Ask(new RangeOperation.WriteIntents(by ?? _owner, _owner.Priority, [new SwitchLock(_ticket, _span).ToWrite()], [], null))

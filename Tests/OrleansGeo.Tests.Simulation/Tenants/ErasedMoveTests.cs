@@ -19,7 +19,8 @@ public sealed class ErasedMoveTests
         var story = new OperatedTenants(static options => options with { WorkLimits = options.WorkLimits with { SwitchKeysMax = 1 } });
         var host = story.Host;
         var sql = new SqlText($"UPDATE tenants SET region = 'us-east1' WHERE id = '{OperatedTenants.First}'", []);
-        host.Cluster.Net.Loses = static (_, message) => message is RangeRequest { Operation.Unwrapped: RangeOperation.PauseWriters };
+        host.Cluster.Net.Loses = static (_, message) =>
+            message is RangeRequest { Operation.Unwrapped: RangeOperation.Switch { Step: SwitchStep.Pause } };
         var patient = new RequestOptions(TimeSpan.FromHours(1));
         host.Begin(() => host.StoreOf(new(West))!.ExecuteSqlAsync(SqlHost.Database, sql, ReadBound.Strong, patient, default));
         host.RunUntil(() => host.Cluster.View.Operations.Values.Any(static one => one.Job?.Examined == 5), 20_000, "nothing is copied");

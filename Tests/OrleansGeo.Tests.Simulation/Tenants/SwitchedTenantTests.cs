@@ -149,7 +149,7 @@ public sealed class SwitchedTenantTests
             """);
         var isSent = false;
         Host.Cluster.Net.Observer = envelope => isSent |= envelope.Messages
-            .Any(static message => OperationOf(message) is RangeOperation.PrepareWrites { Writes.IsEmpty: false });
+            .Any(static message => OperationOf(message) is RangeOperation.Switch { Step: SwitchStep.Prepare { Writes: [_, ..] } });
 
         Assert.Equal("P0001", Sessions.Finish(Begin(Europe)).State());
 
@@ -267,7 +267,7 @@ public sealed class SwitchedTenantTests
     {
         var isDue = false;
         Host.Cluster.Net.Loses = (envelope, message) => envelope.From.Value == West && (isDue |= (step, OperationOf(message)) is
-            ("copy", RangeOperation.PauseWriters) or ("lock", RangeOperation.Scan { PassesSwitch: true })
+            ("copy", RangeOperation.Switch { Step: SwitchStep.Pause }) or ("lock", RangeOperation.Scan { PassesSwitch: true })
             or ("resolution", RangeOperation.Finish { Resolutions: [{ Commit: not null }, ..] }));
         var expected = Dump();
         _ = Begin(West);

@@ -26,7 +26,7 @@ internal static class OperationWeights
         RangeOperation.Refresh refresh => refresh.Keys.Length + (refresh.Spans.Length * ScanStart),
         RangeOperation.Write write => Of(write.Writes) + write.Checks.Length,
         RangeOperation.WriteIntents intents => Of(intents.Writes) + intents.Checks.Length + (intents.IsHeavy ? LightMax : 0),
-        RangeOperation.PrepareWrites prepare => Of(prepare.Writes),
+        RangeOperation.Switch { Step: SwitchStep.Prepare prepare } => Of(prepare.Writes),
         RangeOperation.CommitPipeline pipeline => pipeline.Commits.Length,
         RangeOperation.LatestTimestamp => 1,
         RangeOperation.LatestTimestamps latest => latest.Parts.Length,

@@ -15,7 +15,7 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
     private Dictionary<Key, KeyWrite> _unsent = [];
     private long _unsentBytes;
     private SwitchTicket _ticket = new((long)calls.Core.Host.Prng.NextUInt64(), HlcTimestamp.Zero, Round: 0);
-    private RangeOperation.PauseWriters? _pause;
+    private SwitchStep.Pause? _pause;
     private bool _hasBegun;
 
     /// <summary>The memory of the writes that wait for <see cref="SendAsync"/>.</summary>
@@ -29,7 +29,7 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
     public async Task<bool> TryBeginAsync()
     {
         var isFree = true;
-        await calls.AskAsync(spans, span => new RangeOperation.BeginSwitch(span, _ticket.Id), outcome =>
+        await calls.AskAsync(spans, new SwitchStep.Begin(_ticket.Id).In, outcome =>
         {
             isFree &= outcome is not RangeOutcome.ConditionChecked;
             _ticket = _ticket with { BegunBy = HlcTimestamp.Later(_ticket.BegunBy, (outcome as RangeOutcome.SwitchBegun)?.At ?? default) };
@@ -64,8 +64,8 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
             throw new MoveStoppedException(null);
         }
 
-        RangeOperation Ask(KeySpan span) => new RangeOperation.PrepareWrites(
-            span, ticket, [.. entries.First(entry => entry.Key.Contains(span.Start)).Value.Where(write => span.Contains(write.Key))]);
+        RangeOperation Ask(KeySpan span) => new SwitchStep.Prepare(
+            ticket, [.. entries.First(entry => entry.Key.Contains(span.Start)).Value.Where(write => span.Contains(write.Key))]).In(span);
     }
 
     /// <summary>Shows the ranges that the owner is alive. Returns false if one of them has dropped the switch.</summary>
@@ -73,7 +73,7 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
     {
         var isKept = true;
         await SpansByRange.AskAsync(
-            _core, _core.Host.NewRequest(s_timeout), _hasBegun ? spans : [], span => new RangeOperation.PrepareWrites(span, _ticket, []),
+            _core, _core.Host.NewRequest(s_timeout), _hasBegun ? spans : [], new SwitchStep.Prepare(_ticket, []).In,
             end => isKept &= end.Outcome is not RangeOutcome.ConditionChecked { Holds: false });
         return isKept;
     }
@@ -86,11 +86,11 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
             .Select(range => _core.LeaseholderHint(range.Id)).Where(static node => node.IsSome)
             .Select(_core.RttMicros).DefaultIfEmpty().Max();
         var (began, margin) = (_core.Host.Time.GetTimestamp(), s_poll + TimeSpan.FromMicroseconds(rttMicros / 2));
-        var pause = _pause = new(default, _ticket.Id, _core.Host.Clock.AddMillis((long)margin.TotalMilliseconds), PauseMsMax, row);
+        var pause = _pause = new(_ticket.Id, _core.Host.Clock.AddMillis((long)margin.TotalMilliseconds), PauseMsMax, row);
         while (true)
         {
             var isIdle = _core.Host.Time.GetElapsedTime(began) >= margin;
-            await calls.AskAsync(Paused, span => pause with { Span = span }, outcome =>
+            await calls.AskAsync(Paused, pause.In, outcome =>
             {
                 isIdle &= outcome is RangeOutcome.ConditionChecked { Holds: true };
                 return outcome is RangeOutcome.ConditionChecked;
@@ -110,7 +110,7 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
         if (_pause is { } pause)
         {
             var scope = _core.Host.NewRequest(s_timeout);
-            _ = SpansByRange.AskAsync(_core, scope, Paused, span => pause with { Span = span, Ms = 0 }, static _ => { });
+            _ = SpansByRange.AskAsync(_core, scope, Paused, (pause with { Ms = 0 }).In, static _ => { });
             _pause = null;
         }
     }
@@ -142,7 +142,7 @@ internal sealed class SwitchClient(MoveCalls calls, KeySpan[] spans)
         {
             isLocked = false;
             await SpansByRange.AskAsync(
-                _core, scope, spans, span => new RangeOperation.DropSwitch(span, _ticket.Id),
+                _core, scope, spans, new SwitchStep.Drop(_ticket.Id).In,
                 end => isLocked |= end.Outcome is RangeOutcome.ConditionChecked { MayHoldLater: true });
             await _core.BackOffAsync(scope, round);
         }

@@ -107,7 +107,8 @@ internal sealed class TenantMover(GatewayServices core, RowServices rows, Catalo
         var hurried = new MoveCalls(core, scope, _work!.Tables) { Within = s_confirmTimeout * Math.Min(_attempts, PausesMax) };
         try
         {
-            return PlantedBug.Is(BugSkipsConfirmation) || await _work.Copy.IsCurrentAsync(hurried, at) ? null : s_changed;
+            var isCurrent = PlantedBug.Is(BugSkipsConfirmation) || await _work.Copy.IsCurrentAsync(hurried, at);
+            return isCurrent ? null : s_changed;
         }
         catch (MoveStoppedException)
         {
