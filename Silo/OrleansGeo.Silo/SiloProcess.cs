@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.DataProtection;
 using Orleans.Configuration;
 using Orleans.Hosting;
+using Orleans.Runtime;
 using OrleansGeo.Api;
 using OrleansGeo.Api.Files;
 using OrleansGeo.Clustering;
@@ -27,7 +28,7 @@ internal static class SiloProcess
             var seed = await Preflight.CheckAsync(settings);
             await using var app = Build(settings, seed);
             app.Lifetime.ApplicationStarted.Register(() => _ = started(app.Lifetime.ApplicationStopping));
-            await app.RunAsync();
+            await RunUntilStoppedAsync(app);
             return Environment.ExitCode;
         }
         catch (Exception failure)
@@ -51,6 +52,22 @@ internal static class SiloProcess
             await Console.Error.WriteLineAsync(message);
             return code;
         }
+    }
+
+    private static async Task RunUntilStoppedAsync(WebApplication app)
+    {
+        var stopping = app.Lifetime.ApplicationStopping;
+        try
+        {
+            await app.RunAsync();
+        }
+        catch (Exception failure) when (stopping.IsCancellationRequested && IsCancellation(failure))
+        {
+            // A signal has ended the start, which is no failure.
+        }
+
+        static bool IsCancellation(Exception failure) => failure is OperationCanceledException or OrleansLifecycleCanceledException
+            || (failure is AggregateException several && several.InnerExceptions.All(IsCancellation));
     }
 
     private static WebApplication Build(SiloSettings settings, ClusterSeed seed)

@@ -87,7 +87,7 @@ public sealed class PsqlTests(DemoFixture demo) : IDisposable
             ]));
         Assert.Contains("this node requires TLS", Psql([$"{plain} sslmode=disable", "-c", "SELECT 1"]), StringComparison.Ordinal);
         Assert.Contains("password authentication failed", Psql([$"{secure} password=x", "-c", "SELECT 1"]), StringComparison.Ordinal);
-        Assert.Equal(0, await silo.TerminateAsync());
+        await silo.StopAsync();
     }
 
     // On a busy machine, heartbeats can be so late that a node takes the others for lost. Retry does the same for REST.

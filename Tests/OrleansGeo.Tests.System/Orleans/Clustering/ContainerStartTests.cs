@@ -32,8 +32,9 @@ public sealed class ContainerStartTests(PostgresFixture fixture) : IDisposable
         using var prepared = new InitProcess(init);
         Assert.True(await prepared.EndAsync() == ExitCodes.Done, prepared.Output);
         using var silo = GeoSiloProcess.Start(settings, [], environment);
-        await silo.UntilAsync("it answers", async () => await silo.ReasonNotReadyAsync() is { } answer && answer.Contains("401"));
-        Assert.Equal(ExitCodes.Done, await silo.TerminateAsync());
+        await silo.ServesAsync();
+        Assert.Contains("\"status\":401", await silo.ReasonNotReadyAsync(), StringComparison.Ordinal);
+        await silo.StopAsync();
 
         Assert.Multiple(
             () => Assert.DoesNotContain("libgssapi", prepared.Output, StringComparison.Ordinal),

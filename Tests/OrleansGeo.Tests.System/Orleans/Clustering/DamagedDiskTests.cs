@@ -90,7 +90,7 @@ public sealed class DamagedDiskTests : IDisposable
     // A start writes the log into a table file. The rows are not read, so they are in no cache.
     private async Task<GeoSiloProcess> DamageAsync(GeoSiloProcess running, SiloSettings settings)
     {
-        Assert.Equal(ExitCodes.Done, await running.TerminateAsync());
+        await running.StopAsync();
         var restarted = Start(settings);
         await restarted.ReadyAsync();
         var table = new DirectoryInfo(settings.Data!).GetFiles("*.sst").MaxBy(static file => file.Length)!;

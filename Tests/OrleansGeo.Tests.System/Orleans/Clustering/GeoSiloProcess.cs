@@ -58,6 +58,13 @@ internal sealed class GeoSiloProcess : ProductProcess
         return EndAsync();
     }
 
+    /// <summary>Terminates the process, and fails with its output unless it ends well.</summary>
+    public async Task StopAsync()
+    {
+        var code = await TerminateAsync();
+        Assert.True(code == ExitCodes.Done, $"The silo ended with code {code}:\n{Output}");
+    }
+
     /// <summary>Waits until the node reports no missing leaseholders and replicas.</summary>
     public Task ReadyAsync() => UntilAsync("it is ready", IsReadyAsync);
 

@@ -28,6 +28,18 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
     }
 
     [Fact]
+    public async Task Silo_that_is_stopped_while_it_starts_reports_no_failure()
+    {
+        // The new node stays in its start, because no member runs that could admit it.
+        var seed = (await PrepareAsync(1, PostgresDatabases.Clustering(fixture.Servers)))[0];
+        var silo = Start(seed with { Name = "n2", FirstStart = false });
+        await silo.UntilAsync(
+            "it starts", async () => await silo.ReasonNotReadyAsync() is """{"ready":false,"reasons":["this node is starting"]}""");
+        await silo.StopAsync();
+        Assert.DoesNotContain("geo-silo:", silo.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Long]
     public async Task Silos_without_one_database_form_a_cluster_and_replace_a_killed_silo()
     {
@@ -116,7 +128,7 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
         var again = Start(settings[1] with { FirstStart = false });
         await again.ReadyAsync();
         await again.UntilAsync("it is back", async () => await RowsAsync() == "n1 Active, n2 Active, n2 Dead");
-        Assert.Equal(ExitCodes.Done, await again.TerminateAsync());
+        await again.StopAsync();
         Assert.Equal("n1 Active, n2 Dead, n2 Dead", await RowsAsync());
     }
 

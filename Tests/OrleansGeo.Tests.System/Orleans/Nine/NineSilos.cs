@@ -194,7 +194,7 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
     public async Task RestartAsync(Slot slot)
     {
         slot.IsWanted = false;
-        Assert.Equal(ExitCodes.Done, await slot.Process!.TerminateAsync());
+        await slot.Process!.StopAsync();
         Launch(slot);
         await slot.Process!.ReadyAsync();
     }
