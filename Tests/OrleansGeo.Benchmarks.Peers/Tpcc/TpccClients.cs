@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using OrleansGeo.Benchmarks.Peers.Clients;
 
 namespace OrleansGeo.Benchmarks.Peers.Tpcc;
 
@@ -7,7 +8,7 @@ namespace OrleansGeo.Benchmarks.Peers.Tpcc;
 /// <param name="Cost">Its work.</param>
 /// <param name="Ms">Its duration, with all attempts.</param>
 /// <param name="EndedAt">The time of its end, since the clients began.</param>
-internal sealed record TpccSample(TpccKind Kind, TpccCost Cost, double Ms, TimeSpan EndedAt);
+internal sealed record TpccSample(TpccKind Kind, TransactionCost Cost, double Ms, TimeSpan EndedAt);
 
 /// <summary>Runs clients without pauses. They take the warehouses in turns, and each draws its transactions from a shuffled deck.</summary>
 internal sealed class TpccClients(TpccOptions options)
@@ -40,7 +41,7 @@ internal sealed class TpccClients(TpccOptions options)
 
         async Task<List<TpccSample>> RunClientAsync(int warehouse, ulong seed)
         {
-            await using var session = await TpccSession.OpenAsync(addressOf(warehouse), cancellation);
+            await using var session = await CountingSession.OpenAsync(addressOf(warehouse), cancellation);
             if (options.IsOptimistic)
             {
                 await BecomeOptimisticAsync(session);
@@ -61,7 +62,7 @@ internal sealed class TpccClients(TpccOptions options)
     }
 
     // Optimistic transactions read an older state, which may lack the end of the load. But it includes what their connection has read.
-    private async Task BecomeOptimisticAsync(TpccSession session)
+    private async Task BecomeOptimisticAsync(CountingSession session)
     {
         await session.RowAsync(
             "SELECT 1 FROM order_line WHERE ol_w_id = $1 AND ol_d_id = $2 AND ol_o_id = $3 AND ol_number = 1", options.Warehouses,

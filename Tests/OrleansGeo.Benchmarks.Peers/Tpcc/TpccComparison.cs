@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Servers;
 
 namespace OrleansGeo.Benchmarks.Peers.Tpcc;
@@ -16,7 +17,7 @@ internal sealed class TpccComparison(BenchOptions bench, TpccOptions options)
     /// <summary>Creates and fills the tables, measures one round, and checks the consistency conditions.</summary>
     public async Task MeasureAsync(string system, PeerServers servers, CancellationToken cancellation)
     {
-        await using var session = await TpccSession.OpenAsync(servers.SqlConnection, cancellation);
+        await using var session = await CountingSession.OpenAsync(servers.SqlConnection, cancellation);
         var clock = Stopwatch.StartNew();
         await new TpccLoader(session, options).LoadAsync(regions: []);
         _loads.Add((system, clock.Elapsed.TotalSeconds));

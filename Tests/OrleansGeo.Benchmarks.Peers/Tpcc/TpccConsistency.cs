@@ -1,3 +1,5 @@
+using OrleansGeo.Benchmarks.Peers.Clients;
+
 namespace OrleansGeo.Benchmarks.Peers.Tpcc;
 
 /// <summary>
@@ -31,7 +33,7 @@ internal sealed class TpccConsistency(TpccOptions size, IReadOnlyList<TpccSample
         """;
 
     /// <summary>Returns the numbers of the conditions that do not hold.</summary>
-    public async Task<List<int>> FindViolatedAsync(TpccSession session)
+    public async Task<List<int>> FindViolatedAsync(CountingSession session)
     {
         var violated = new List<int>();
         foreach (var (position, wrongRows) in WrongRows().Index())
@@ -47,7 +49,7 @@ internal sealed class TpccConsistency(TpccOptions size, IReadOnlyList<TpccSample
 
     /// <summary>Requires that all conditions hold.</summary>
     /// <exception cref="BenchFailedException">A condition does not hold.</exception>
-    public async Task CheckAsync(TpccSession session, string system)
+    public async Task CheckAsync(CountingSession session, string system)
     {
         if (await FindViolatedAsync(session) is [_, ..] violated)
         {

@@ -1,9 +1,10 @@
 using System.Globalization;
+using OrleansGeo.Benchmarks.Peers.Clients;
 
 namespace OrleansGeo.Benchmarks.Peers.Tpcc;
 
 /// <summary>Creates the tables and fills them with COPY. Every system gets the same rows.</summary>
-internal sealed class TpccLoader(TpccSession session, TpccOptions size)
+internal sealed class TpccLoader(CountingSession session, TpccOptions size)
 {
     private const int RowsPerCopy = 5_000;
     private const string Date = "2020-01-01 00:00:00+00";

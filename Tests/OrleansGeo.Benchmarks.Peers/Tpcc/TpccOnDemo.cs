@@ -1,4 +1,5 @@
 using System.Globalization;
+using OrleansGeo.Benchmarks.Peers.Clients;
 
 namespace OrleansGeo.Benchmarks.Peers.Tpcc;
 
@@ -19,7 +20,7 @@ internal sealed class TpccOnDemo(TpccOptions options, int decks)
         var regions = await FindRegionsAsync(cancellation);
 
         // An interrupted run must still drop its database.
-        await using var admin = await TpccSession.OpenAsync(AddressOf(0, DefaultDatabase), CancellationToken.None);
+        await using var admin = await CountingSession.OpenAsync(AddressOf(0, DefaultDatabase), CancellationToken.None);
         await admin.QueryAsync($"CREATE DATABASE {_database} PRIMARY REGION \"{regions[0]}\" "
             + $"REGIONS {string.Join(", ", regions.Select(static region => $"\"{region}\""))}");
         try
@@ -53,7 +54,7 @@ internal sealed class TpccOnDemo(TpccOptions options, int decks)
         var regions = new List<string>();
         for (var i = 0; i < options.DemoPorts.Length; i++)
         {
-            await using var session = await TpccSession.OpenAsync(AddressOf(i, DefaultDatabase), cancellation);
+            await using var session = await CountingSession.OpenAsync(AddressOf(i, DefaultDatabase), cancellation);
             regions.Add((string)(await session.RowAsync("SELECT gateway_region()"))[0]);
         }
 
@@ -64,7 +65,7 @@ internal sealed class TpccOnDemo(TpccOptions options, int decks)
 
     private async Task MeasureAsync(TextWriter output, ImmutableArray<string> regions, CancellationToken cancellation)
     {
-        await using var session = await TpccSession.OpenAsync(AddressOf(0, _database), cancellation);
+        await using var session = await CountingSession.OpenAsync(AddressOf(0, _database), cancellation);
         await new TpccLoader(session, options).LoadAsync(regions);
         var clients = new TpccClients(options);
         var (home, afar) = (await RunClientsAsync(distance: 0), await RunClientsAsync(distance: 1));

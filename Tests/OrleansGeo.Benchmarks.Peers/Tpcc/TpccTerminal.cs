@@ -1,5 +1,6 @@
 using System.Data;
 using System.Globalization;
+using OrleansGeo.Benchmarks.Peers.Clients;
 
 namespace OrleansGeo.Benchmarks.Peers.Tpcc;
 
@@ -17,12 +18,12 @@ internal enum TpccKind
 /// Executes the transactions of one warehouse. It draws the inputs of each once, so a repeated attempt does the same. Rows that it changes
 /// are locked with their read, so the results are consistent at READ COMMITTED too.
 /// </summary>
-internal sealed class TpccTerminal(TpccSession session, TpccOptions options, int warehouse, TpccRandom random)
+internal sealed class TpccTerminal(CountingSession session, TpccOptions options, int warehouse, TpccRandom random)
 {
     private const string OfCustomer = "WHERE c_w_id = $1 AND c_d_id = $2 AND c_id = $3";
     private const string OfLines = "WHERE ol_w_id = $1 AND ol_d_id = $2 AND ol_o_id = $3";
 
-    public Task<TpccCost> RunAsync(TpccKind kind)
+    public Task<TransactionCost> RunAsync(TpccKind kind)
     {
         var district = random.District();
         var level = kind == TpccKind.StockLevel && !options.IsOptimistic ? IsolationLevel.ReadCommitted : options.Isolation;

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api;
 using OrleansGeo.Api.Postgres;
 using OrleansGeo.Benchmarks.Peers;
+using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
 using OrleansGeo.Hosting;
 using OrleansGeo.Tests.Engine;
@@ -55,7 +56,7 @@ public sealed class TpccTests
         Assert.Null((await cluster.StoreOf(1).CreateDatabaseAsync(new("tpcc", "us-east1", ["us-east1"]), options, Cancellation)).Error);
         await using var server = await ListenAsync(cluster.StoreOf(1));
         var address = $"Host=127.0.0.1;Port={PortOf(server)};Username=bench;Database=tpcc";
-        await using var session = await TpccSession.OpenAsync(address, Cancellation);
+        await using var session = await CountingSession.OpenAsync(address, Cancellation);
         var size = new TpccOptions(Warehouses: 2, Percent: 1);
         await new TpccLoader(session, size).LoadAsync(regions: []);
         var clients = new TpccClients(size);

@@ -2,27 +2,27 @@ using System.Data;
 using System.Globalization;
 using Npgsql;
 
-namespace OrleansGeo.Benchmarks.Peers.Tpcc;
+namespace OrleansGeo.Benchmarks.Peers.Clients;
 
 /// <summary>The work for one transaction.</summary>
 /// <param name="IsCommitted">False if the transaction has chosen to roll back.</param>
 /// <param name="Retries">The attempts that have ended with a conflict or a deadlock.</param>
 /// <param name="Exchanges">The statements of the last attempt, with its commit.</param>
 /// <param name="RoundTrips">Their round trips between regions, as OrleansGeo reports them.</param>
-internal readonly record struct TpccCost(bool IsCommitted, int Retries, int Exchanges, int RoundTrips);
+internal readonly record struct TransactionCost(bool IsCommitted, int Retries, int Exchanges, int RoundTrips);
 
 /// <summary>One connection, whose statements are prepared and sent one at a time.</summary>
-internal sealed class TpccSession : IAsyncDisposable
+internal sealed class CountingSession : IAsyncDisposable
 {
     private readonly NpgsqlConnection _connection;
     private readonly CancellationToken _cancellation;
     private int _exchanges;
     private int _roundTrips;
 
-    private TpccSession(NpgsqlConnection connection, CancellationToken cancellation) =>
+    private CountingSession(NpgsqlConnection connection, CancellationToken cancellation) =>
         (_connection, _cancellation) = (connection, cancellation);
 
-    public static async Task<TpccSession> OpenAsync(string address, CancellationToken cancellation)
+    public static async Task<CountingSession> OpenAsync(string address, CancellationToken cancellation)
     {
         var settings = new NpgsqlConnectionStringBuilder(address) { Pooling = false, CommandTimeout = 300, MaxAutoPrepare = 100 };
         var connection = new NpgsqlConnection(settings.ConnectionString);
@@ -61,7 +61,7 @@ internal sealed class TpccSession : IAsyncDisposable
     }
 
     /// <summary>Runs a transaction, and repeats it after conflicts. Its body returns false to roll it back.</summary>
-    public async Task<TpccCost> TransactAsync(IsolationLevel level, Func<Task<bool>> body)
+    public async Task<TransactionCost> TransactAsync(IsolationLevel level, Func<Task<bool>> body)
     {
         for (var retries = 0; ; retries++)
         {
