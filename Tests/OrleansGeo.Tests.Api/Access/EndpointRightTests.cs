@@ -83,7 +83,8 @@ public sealed class EndpointRightTests : IDisposable
             var isRows = path.Contains("/rows", StringComparison.Ordinal) && !path.EndsWith("/rows:delete", StringComparison.Ordinal)
                 && !path.EndsWith("/rows:erase", StringComparison.Ordinal);
             var isTransaction = path.Contains("/transactions", StringComparison.Ordinal);
-            var isWrite = isRows || path.EndsWith("/sequence:advance", StringComparison.Ordinal)
+            var isRegionUpdate = path.EndsWith("/tenant/move", StringComparison.Ordinal);
+            var isWrite = isRows || isRegionUpdate || path.EndsWith("/sequence:advance", StringComparison.Ordinal)
                 || (isTransaction && path.EndsWith("/write", StringComparison.Ordinal));
             var isQuery = path is "/v1/explain" or "/v1/databases/{db}/sql";
             var least = method == "GET" ? Right.Observe : isWrite ? Right.Write : isTransaction || isQuery ? Right.Read : Right.Admin;
