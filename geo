@@ -66,6 +66,7 @@ usage: ./geo <command>
        --record              instead, record which tests cover which file, in Tests/coverage-map.json
   bench [name] [options]   measure the performance; start with "bench kv"; "bench hosts" compares the host on Orleans, and "bench peers"
                            compares OrleansGeo with etcd and PostgreSQL; "bench soak", "bench catch-up" and "bench warm" use real silos
+       tenants               measure two tenants on a running demo, among many others and while one of them moves
        orleans               compare the providers for Orleans with its AdoNet providers on PostgreSQL; --scale X multiplies the sizes,
                              --only A,B selects systems and workloads, and --nodes 1 uses one node instead of three
   sim [SCENARIO] [options] run simulation seeds; "sim help" lists the scenarios
@@ -305,7 +306,7 @@ command_bench() {
   local project=Tests/OrleansGeo.Benchmarks/OrleansGeo.Benchmarks.csproj
   case "${1:-}" in
     hosts) project=Tests/OrleansGeo.Benchmarks.Orleans/OrleansGeo.Benchmarks.Orleans.csproj; shift ;;
-    soak | catch-up | warm) project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj ;;
+    soak | catch-up | warm | tenants) project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj ;;
     orleans)
       project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj
       asks_for_help "$@" || need_postgres

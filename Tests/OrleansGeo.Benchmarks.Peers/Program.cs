@@ -5,6 +5,7 @@ using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Providers;
 using OrleansGeo.Benchmarks.Peers.Silos;
 using OrleansGeo.Benchmarks.Peers.Soak;
+using OrleansGeo.Benchmarks.Peers.Tenants;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
 using OrleansGeo.Benchmarks.Peers.Tpch;
 
@@ -23,6 +24,7 @@ object? options = args switch
 {
     [SiloBenchOptions.Soak or SiloBenchOptions.CatchUp, ..] => SiloBenchOptions.Parse(args, Console.Error),
     [ProviderBenchOptions.Command, ..] => ProviderBenchOptions.Parse(args, Console.Error),
+    [TenantBenchOptions.Command, ..] => TenantBenchOptions.Parse(args, Console.Error),
     _ => PeerOptions.Parse(args, Console.Error),
 };
 if (options is null)
@@ -46,6 +48,12 @@ try
         var run = onSilos.Name == SiloBenchOptions.Soak ? SoakBench.RunAsync(onSilos, interrupted.Token)
             : CatchUpBench.RunAsync(onSilos, interrupted.Token);
         return await run ? 0 : 1;
+    }
+
+    if (options is TenantBenchOptions tenants)
+    {
+        await new TenantBench(tenants, Console.Out, interrupted.Token).RunAsync();
+        return 0;
     }
 
     if (options is PeerOptions { Tpcc.DemoPorts.IsEmpty: false } onDemo)

@@ -1,15 +1,10 @@
 using System.Data;
-using System.Net;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection;
-using OrleansGeo.Api;
-using OrleansGeo.Api.Postgres;
 using OrleansGeo.Benchmarks.Peers;
 using OrleansGeo.Benchmarks.Peers.Clients;
 using OrleansGeo.Benchmarks.Peers.Tpcc;
 using OrleansGeo.Hosting;
 using OrleansGeo.Tests.Engine;
+using static OrleansGeo.Tests.Benchmarks.SqlListeners;
 
 namespace OrleansGeo.Tests.Benchmarks;
 
@@ -98,18 +93,5 @@ public sealed class TpccTests
             Assert.Matches($@"\| {kind} \| afar \| \d+ \| [\d.]+ \| {ofAllFromAfar}", table);
         });
         Assert.Matches($@"\| NewOrder \| afar \| \d+ \| [\d.]+ \| {ofNewOrderFromAfar} \|", table);
-    }
-
-    private static int PortOf(WebApplication server) => new Uri(server.Urls.Single()).Port;
-
-    private static async Task<WebApplication> ListenAsync(IGeoStore store)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.Services.AddSingleton(store).AddLogging().AddGeoApi();
-        builder.WebHost.UseKestrelCore()
-            .ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0, static listen => listen.UseGeoPostgres()));
-        var server = builder.Build();
-        await server.StartAsync(Cancellation);
-        return server;
     }
 }

@@ -40,6 +40,7 @@ public static partial class DocumentedCommands
         new("./geo compare", Builds, "OrleansGeo.Tests.Simulation/Patterns/CompareCommandTests.cs", "CompareCommand.RunAsync("),
         new("./geo key", Builds, "OrleansGeo.Tests.Api/Access/KeyCommandTests.cs", "KeyCommand.Run("),
         new("./geo bench warm", Long, "OrleansGeo.Benchmarks.Peers/WarmBench.cs", "usage: bench warm"),
+        new("./geo bench tenants", Long, "OrleansGeo.Benchmarks.Peers/Tenants/TenantBenchOptions.cs", "usage: bench tenants"),
         new("./geo bench orleans", Long, "OrleansGeo.Benchmarks.Peers/Providers/ProviderBenchOptions.cs", "usage: bench orleans"),
         new("./geo bench", Long, BenchOptions, "usage: bench kv|bank|idle|scale"),
         new("./geo help", Builds, "OrleansGeo.Tests.Deployment/CommandTests.cs", "Commands_of_geo_and_their_options_are_in_its_help"),
