@@ -23,7 +23,7 @@ public sealed class SwitchTests
 
     private readonly KeySpan _span;
     private readonly TransactionTag _owner;
-    private SwitchTicket _ticket;
+    private readonly SwitchTicket _ticket;
 
     public SwitchTests()
     {

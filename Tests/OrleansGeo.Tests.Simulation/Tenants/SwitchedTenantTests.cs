@@ -223,7 +223,7 @@ public sealed class SwitchedTenantTests
             tenant == 2 ? $"INSERT INTO issues VALUES ({1_000 + ++next}, 2, {-next})" : "UPDATE issues SET number = 1 WHERE id = 30",
             "COMMIT",
         ];
-        
+
         // After the move, a statement from Europe has the round trips to America too. These are no pause.
         async Task<(int Commits, double PauseMs)> RepeatAsync(int tenant, int issue)
         {
