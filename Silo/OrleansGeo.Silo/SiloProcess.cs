@@ -63,7 +63,7 @@ internal static class SiloProcess
         }
         catch (Exception failure) when (stopping.IsCancellationRequested && IsCancellation(failure))
         {
-            // A signal has ended the start, which is no failure.
+            // A signal cancelled the start. The process exits normally.
         }
 
         static bool IsCancellation(Exception failure) => failure is OperationCanceledException or OrleansLifecycleCanceledException

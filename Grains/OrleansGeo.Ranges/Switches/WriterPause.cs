@@ -9,7 +9,7 @@ namespace OrleansGeo.Ranges;
 internal sealed class WriterPause(Node node, RangeReplica replica)
 {
     /// <summary>Test builds only: writers continue during a pause.</summary>
-    public const string BugHoldsNobody = "switches.pause-holds-nobody";
+    public const string BugIgnoresPause = "switches.ignores-pause";
 
     // A range with more locks and intents counts as busy, because each costs a search.
     private const int ExaminedMax = 20_000;
@@ -17,7 +17,7 @@ internal sealed class WriterPause(Node node, RangeReplica replica)
     private SwitchStep.Pause? _pause;
     private MonoTime _until;
 
-    private bool IsOn => _pause is not null && node.Clock.Mono() < _until && !PlantedBug.Is(BugHoldsNobody);
+    private bool IsOn => _pause is not null && node.Clock.Mono() < _until && !PlantedBug.Is(BugIgnoresPause);
 
     public RangeOutcome Take(SwitchStep.Pause pause)
     {

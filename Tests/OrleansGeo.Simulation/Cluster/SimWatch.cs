@@ -35,12 +35,13 @@ internal sealed class SimWatch
         cluster.Goals ??= new(cluster);
     }
 
-    /// <summary>
-    /// The first range whose replicas are not placed correctly, and why, according to a running node; null if there is none.
-    /// </summary>
+    /// <summary>True if a running replica has a switch.</summary>
     public static bool HasSwitch(SimCluster cluster) => cluster.Cluster.Nodes.Values.Select(static one => one.Node).OfType<Node>()
         .Any(static node => node.Replicas.Values.Any(static replica => replica is { Stopped: false, Data.Prepared.State: not null }));
 
+    /// <summary>
+    /// The first range whose replicas are not placed correctly, and why, according to a running node; null if there is none.
+    /// </summary>
     public static string? FirstMisplaced(SimCluster cluster)
     {
         var node = cluster.Cluster.Nodes.Values.First(n => n.Node is not null).Node!;

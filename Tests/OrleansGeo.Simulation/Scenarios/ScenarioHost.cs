@@ -166,11 +166,12 @@ internal sealed class ScenarioHost
         return NodeId.None;
     }
 
+    /// <summary>True if a running replica has a switch.</summary>
+    public bool HasSwitch() => SimWatch.HasSwitch(Cluster);
+
     /// <summary>
     /// The first range whose replicas are not placed correctly, and why, according to a running node; null if there is none.
     /// </summary>
-    public bool HasSwitch() => SimWatch.HasSwitch(Cluster);
-
     public string? FirstMisplaced() => SimWatch.FirstMisplaced(Cluster);
 
     /// <summary>The last entry in the log of a table's leaseholder.</summary>

@@ -211,7 +211,7 @@ public sealed class SwitchedTenantTests
     [Theory]
     [InlineData(Europe)]
     [InlineData(West)]
-    [ShowsPlantedBug(WriterPause.BugHoldsNobody, "the move has failed", Europe)]
+    [ShowsPlantedBug(WriterPause.BugIgnoresPause, "the move has failed", Europe)]
     [Long]
     public void Busy_writers_wait_briefly_and_get_no_error_and_another_tenant_does_not_wait(int node)
     {

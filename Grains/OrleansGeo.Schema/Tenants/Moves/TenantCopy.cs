@@ -76,7 +76,7 @@ internal sealed class TenantCopy(MoveCalls calls, RowServices rows, MovedTables 
         await changes.BeginAsync();
         foreach (var table in tables.Read.TakeWhile(_ => isCurrent))
         {
-            // Of the changed rows that concern the tenant, the one nearest to its first row belonged to it, or has a parent that did.
+            // Checking each row and its parents is enough: a new row joins the tenant only below a row that was already a member.
             ForeignKey[] keys = [.. Members.UncrossedOf(table), .. tables.Tenant.Tables.Keys.Where(key => key.Child.Id == table.Id)];
             await changes.ReadAsync(table, async page => isCurrent &= !await _core.RunAsync(IsLarge(page), () => page.Exists(change =>
                 Members.Has(change.Key) || (change.After is { } after && RowLayout.Of(table).Decode(after) is var row
