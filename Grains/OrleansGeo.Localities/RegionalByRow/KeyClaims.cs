@@ -27,12 +27,9 @@ internal sealed class KeyClaims(GatewayServices core, OpenReads reads, Transacti
     /// <summary>Returns the end of the claim; null if there is none. It may run while the transaction reads the keys.</summary>
     public async Task<HlcTimestamp?> TryAsync(RequestState scope, Key[] keys)
     {
-        var until = HlcTimestamp.Earlier(core.Host.WallTime, core.Host.Clock).AddMillis(AheadMs);
-        if (until <= core.Host.Clock)
-        {
-            return null;
-        }
-
+        // A clock that is further ahead, as after an election, stays in its millisecond until the real time has reached it.
+        var clock = core.Host.Clock;
+        var until = HlcTimestamp.Later(HlcTimestamp.Earlier(core.Host.WallTime, clock).AddMillis(AheadMs), clock.AddMillis(1));
         var (from, part) = (transaction.ReadAt ?? core.TimeToRead(keys), scope.Fork(TimeSpan.FromMilliseconds(AheadMs)));
         var refreshed = await part.FinishAsync(reads.Ranges.RefreshAsync(
             part, new([.. keys], [], null), from, PlantedBug.Is(BugOnlyReads) ? core.Host.Clock : until, isNewest: true));

@@ -44,6 +44,18 @@ public sealed class NewKeyCostTests
         Assert.Equal("1 0", TripsOf(_story.Connect(Europe), $"{Login} 'nobody'", $"{Login} '1@1'"));
     }
 
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(2_000)]
+    [Long]
+    public void A_claim_also_holds_while_timestamps_are_ahead_as_after_an_election(int aheadMs)
+    {
+        Ok(Host.Query(Europe, "INSERT INTO users (email) VALUES ('first')"));
+        Assert.All<IGatewayHost>(Host.Nodes.Select(Host.NodeOf), node => Assert.True(node.TryObserve(node.WallTime.AddMillis(aheadMs))));
+
+        Assert.Equal("1 0", TripsOf(_story.Begin(Europe, ReadCommitted), "INSERT INTO users (email) VALUES ('a')", "COMMIT"));
+    }
+
     [Fact]
     [Long]
     public void A_commit_after_the_end_of_its_claims_asks_again()
