@@ -61,28 +61,25 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
         Failures.Check(await request.RepeatAsync(_policy, AttemptAsync, static reply => reply.RetryError, cancellation));
 
     /// <summary>
-    /// Sends a request with a new idempotency key, so that it takes effect once. If a node answers that the outcome is unknown, the request
-    /// is repeated as by <see cref="RepeatAsync"/>. The user could not do that: another command has another key.
+    /// Sends a request with a new idempotency key, so that it takes effect once. If its outcome is unknown, the request is repeated as by
+    /// <see cref="RepeatAsync"/>. The user could not do that: another command has another key.
     /// </summary>
     public async Task<RestReply> SendOnceAsync(RestRequest request) => Failures.Check(await AttemptOnceAsync(request, cancellation));
 
     /// <summary>Does the same with another token, and returns the reply whatever that is.</summary>
-    public Task<RestReply> AttemptOnceAsync(RestRequest request, CancellationToken token)
+    public async Task<RestReply> AttemptOnceAsync(RestRequest request, CancellationToken token)
     {
-        var isRepeated = false;
-        var policy = _policy with { Limit = request.Timeout + _policy.Limit };
-        return request.RepeatAsync(policy, keyed => AttemptAsync(keyed, token), ErrorOf, token);
-
-        GeoError? ErrorOf(RestReply reply)
+        var keyed = request.Repeatable();
+        var first = await AttemptAsync(keyed, token);
+        if (first is not ({ Status: 504 } or { Kind: ReplyKind.Unknown, Problem: null }))
         {
-            if (!isRepeated && reply is { Status: 504, Problem: { } problem })
-            {
-                isRepeated = true;
-                WriteMessage($"{Failures.Of(problem, request).Message}; repeating the request for up to a minute.");
-            }
-
-            return isRepeated ? reply.Error : null;
+            return first;
         }
+
+        var reason = first.Problem is { } problem ? Failures.Of(problem, request).Message : "no answer came from the node";
+        WriteMessage($"{reason}; repeating the request for up to a minute.");
+        var later = await keyed.RepeatAsync(_policy, again => AttemptAsync(again, token), static reply => reply.Error, token);
+        return RetryPolicy.Settles(later.Error) || RetryPolicy.IsUnknown(later.Error) ? later : first;
     }
 
     /// <summary>

@@ -52,11 +52,14 @@ internal sealed record RestRequest(HttpMethod Method, string Path, string? Json 
     public RestRequest Within(TimeSpan time) =>
         With("Geo-Timeout-Ms", $"{time.TotalMilliseconds:F0}") with { Timeout = time + TimeSpan.FromSeconds(10) };
 
-    /// <summary>Repeats the request as the policy says. A write without an idempotency key gets one, so it takes effect once.</summary>
+    /// <summary>Gives a write an idempotency key if it has none, so that it takes effect once.</summary>
+    public RestRequest Repeatable() => CanRepeat ? this : With("Idempotency-Key", Guid.NewGuid().ToString("N"));
+
+    /// <summary>Makes the request <see cref="Repeatable"/>, and repeats it as the policy says.</summary>
     public Task<RestReply> RepeatAsync(
         RetryPolicy policy, Func<RestRequest, Task<RestReply>> send, Func<RestReply, GeoError?> errorOf, CancellationToken cancellation)
     {
-        var request = CanRepeat ? this : With("Idempotency-Key", Guid.NewGuid().ToString("N"));
+        var request = Repeatable();
         return policy.RunAsync(_ => send(request), errorOf, cancellation);
     }
 

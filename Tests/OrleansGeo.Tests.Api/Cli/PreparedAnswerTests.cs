@@ -74,6 +74,27 @@ public sealed class PreparedAnswerTests
     }
 
     [Fact]
+    public async Task Move_of_a_tenant_is_repeated_with_its_key_when_its_node_fails()
+    {
+        var keys = new ConcurrentQueue<string>();
+        await using var balancer = await PreparedNode.StartAsync(http =>
+        {
+            keys.Enqueue(http.Request.Headers["Idempotency-Key"].ToString());
+            http.Response.StatusCode = keys.Count == 2 ? 502 : 204;
+            if (keys.Count == 1)
+            {
+                http.Abort();
+            }
+
+            return Task.CompletedTask;
+        });
+        using var geo = new Geo(balancer.Url);
+        var outcome = await geo.RunAsync(["tenant", "move", "shop.t", "a", "--to", "us-west1"]);
+        Assert.True(outcome.Code == ExitCodes.Done, outcome.ToString());
+        Assert.Equal((3, 1), (keys.Count, keys.Distinct().Count()));
+    }
+
+    [Fact]
     public async Task Later_refusal_does_not_hide_an_unknown_outcome()
     {
         var requests = 0;
