@@ -13,7 +13,7 @@ namespace OrleansGeo.Reports;
 /// <param name="Tables">Its table and all that follow it.</param>
 /// <param name="Nodes">The nodes with replicas that can have its rows, index entries, old versions or log entries.</param>
 /// <param name="Backups">The backups of the database. Each has the tenant if that existed at its moment.</param>
-/// <param name="Unchecked">The nodes and locations that did not answer, so that their backups may be missing.</param>
+/// <param name="Unchecked">The regions, nodes and locations that did not answer, so that the lists may be incomplete.</param>
 [Encoded]
 internal sealed record TenantReport(
     string Cluster, string Database, string Table, ImmutableArray<string> Key, string? Region, string Version, string Time,

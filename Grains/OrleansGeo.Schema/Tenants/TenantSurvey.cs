@@ -10,10 +10,13 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
     private const string OldVersions = "old-versions";
     private const string Log = "log";
 
+    private static readonly TimeSpan s_regionTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Dictionary<long, TenantTable> _tables =
         tenant.Tables.All.ToDictionary(static table => table.Id, static table => new TenantTable(table.Spec.Name, 0, 0));
 
     private readonly HashSet<string> _regions = new(StringComparer.Ordinal);
+    private readonly List<string> _unchecked = [];
     private string? _home;
 
     public static string TimeOf(HlcTimestamp at) =>
@@ -25,13 +28,10 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
         error ??= await new TenantWalk(core, rows, tenant, at).ReadAllAsync(scope, Count)
             ?? await core.RequireVersionAsync(scope, ClusterVersion.Fourth, "the report of a tenant", null);
         var former = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var place in tenant.Root.Places)
-        {
-            error ??= await AddIfStoredAsync(place, at, former);
-        }
+        error ??= await FindFormerRegionsAsync(at, former);
 
         var root = tenant.Tables.Root;
-        error ??= _regions.Count + former.Count > 0 ? null
+        error ??= _regions.Count + former.Count + _unchecked.Count > 0 ? null
             : new(GeoErrorKind.NotFound, "tenant-not-found", $"{root.Spec.Name} has no row, follower or old version with this key", "key");
         if (error is not null)
         {
@@ -42,7 +42,8 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
         return scope.Ok(
             new TenantReport(
                 core.View.ClusterId, root.Database, root.Spec.Name, [.. tenant.Root.Key.Select(DatumText.Format)], _home, at.ToString(),
-                TimeOf(at), [.. tenant.Tables.All.Select(table => _tables[table.Id])], ListNodes(former), backups, missing),
+                TimeOf(at), [.. tenant.Tables.All.Select(table => _tables[table.Id])], ListNodes(former), backups,
+                [.. _unchecked, .. missing]),
             "strong", at);
     }
 
@@ -57,11 +58,31 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
     }
 
     // A tenant that has moved or was deleted has left versions of its row, and so of its followers.
-    private async Task<GeoError?> AddIfStoredAsync(Key place, HlcTimestamp at, HashSet<string> regions)
+    private async Task<GeoError?> FindFormerRegionsAsync(HlcTimestamp at, HashSet<string> regions)
     {
-        for (var round = 0; !scope.IsOver; round++)
+        foreach (var place in tenant.Root.Places)
         {
-            var end = await core.AskAsync(scope, place, new RangeOperation.ReadHistory(KeySpan.Of(place), null, at, HistoryKind.All));
+            var part = scope.Fork(s_regionTimeout);
+            var error = await part.FinishAsync(AddIfStoredAsync(part, place, at, regions));
+            scope.Join([part]);
+            if (error?.Kind is GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable or GeoErrorKind.DeadlineExceeded)
+            {
+                _unchecked.Add($"the region {tenant.Tables.Root.HomeOf(place)} did not answer, so its nodes may have old versions");
+            }
+            else if (error is not null)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<GeoError?> AddIfStoredAsync(RequestState part, Key place, HlcTimestamp at, HashSet<string> regions)
+    {
+        for (var round = 0; !part.IsOver; round++)
+        {
+            var end = await core.AskAsync(part, place, new RangeOperation.ReadHistory(KeySpan.Of(place), null, at, HistoryKind.All));
             if (end.Outcome is RangeOutcome.History history)
             {
                 regions.UnionWith(history.Versions.IsEmpty ? [] : [tenant.Tables.Root.HomeOf(place)!]);
@@ -72,7 +93,7 @@ internal sealed class TenantSurvey(GatewayServices core, RowServices rows, Reque
                 return end.Outcome is RangeOutcome.History ? null : end.Error ?? CatalogReader.Unexpected(end.Outcome);
             }
 
-            await core.BackOffAsync(scope, round);
+            await core.BackOffAsync(part, round);
         }
 
         return GatewayServices.Deadline("the old versions of the tenant were not read in time");

@@ -63,6 +63,25 @@ public sealed class TenantOperationTests
     }
 
     [Fact]
+    [Long]
+    public void A_tenant_is_shown_and_restored_while_the_primary_region_is_lost_but_not_erased()
+    {
+        var at = _story.Now();
+        _story.Run($"UPDATE users SET name = 'wrong' WHERE tenant = '{First}'");
+        Host.Crash(ScenarioHost.NodesOf("us-east1"));
+        Host.RunFor(15_000);
+
+        var report = Ok(Host.Ask(Europe, store => store.DescribeTenantAsync(Root, KeyOf(First), SqlHost.Patient, default)));
+        Assert.Equal(6, report.Tables.Sum(static table => table.Rows));
+        Assert.Contains(report.Unchecked, static one => one.Contains("the region us-east1", StringComparison.Ordinal));
+        Assert.Equal(2, Ok(_story.Restore(First, at)).Updated);
+
+        var erasure = Host.Ask(Europe, store => store.EraseRowsAsync(Root, [KeyOf(First)], SqlHost.Patient, default));
+        Assert.Equal(GeoErrorKind.QuorumUnavailable, erasure.Error?.Kind);
+        Assert.Equal("2", _story.Run($"SELECT count(*) FROM users WHERE tenant = '{First}'"));
+    }
+
+    [Fact]
     public void A_restore_undoes_the_changes_of_one_tenant_and_fires_no_trigger()
     {
         var (at, first) = (_story.Now(), _story.Dump(Secret));
