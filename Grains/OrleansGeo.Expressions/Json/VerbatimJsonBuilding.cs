@@ -32,6 +32,14 @@ internal static class VerbatimJsonBuilding
             call => new Collected(call.Arguments[0].Type, call.Arguments[1].Type, call.Times));
     }
 
+    /// <summary>Returns the text of <c>to_json</c>, and for NULL that of the null of JSON.</summary>
+    public static string ToJson(SqlValue value, SqlType type, EvaluationContext context)
+    {
+        var writer = new Writer(context);
+        writer.Write(value, type);
+        return writer.ToValue().AsText;
+    }
+
     private static SqlValue Convert(Invocation call)
     {
         var writer = new Writer(call.Context);

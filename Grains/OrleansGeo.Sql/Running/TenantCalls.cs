@@ -26,17 +26,22 @@ internal sealed class TenantCalls(PartRun run)
             case TenantFunctions.Show:
                 var report = ValueOf(await store.DescribeTenantAsync(name, key, options, stop));
                 return SqlValue.Text(JsonSerializer.Serialize(report, TenantJson.Default.TenantReport));
+            case TenantFunctions.Export:
+                return await new TenantRowCalls(run, name, key).ExportAsync(arguments is [_, _, var time] ? TimestampOf(time) : null);
+            case TenantFunctions.Changes:
+                return await new TenantRowCalls(run, name, key).ReadChangesAsync(arguments[2].AsText);
             case TenantFunctions.Restore:
-                var at = HlcTimestamp.FromMillis(Math.Clamp(arguments[2].AsInt64 / 1_000, 0, MillisMax));
-                var restored = ValueOf(await store.RestoreTenantAsync(name, key, at, options, stop));
+                var restored = ValueOf(await store.RestoreTenantAsync(name, key, TimestampOf(arguments[2]), options, stop));
                 return SqlValue.Text(JsonSerializer.Serialize(restored, TenantJson.Default.RestoredTenant));
             default:
                 return SqlValue.Text(ValueOf(await store.EraseRowsAsync(name, [key], options, stop)).Id);
         }
     }
 
-    private static T ValueOf<T>(GeoResult<T> result)
+    public static T ValueOf<T>(GeoResult<T> result)
         where T : class => result.Value ?? throw new StoreFailedException(result.Error!);
+
+    private static HlcTimestamp TimestampOf(SqlValue time) => HlcTimestamp.FromMillis(Math.Clamp(time.AsInt64 / 1_000, 0, MillisMax));
 
     private static ImmutableArray<Datum> ParseKey(TableDescriptor table, SqlValue[] texts)
     {

@@ -1,13 +1,14 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
 namespace OrleansGeo.Tests.Api.Browser;
 
-/// <summary>A tenant is shown, moved, restored and erased in the console.</summary>
+/// <summary>A tenant is shown, moved, restored, followed and erased in the console.</summary>
 [Collection(SharedBrowser.Name)]
 public sealed class TenantPageTests(BrowserFixture browser)
 {
     [Fact]
-    public async Task A_tenant_is_moved_restored_and_erased()
+    public async Task A_tenant_is_moved_restored_followed_and_erased()
     {
         await using var window = await browser.OpenAsync("tables");
         var (page, tables) = (window.Page, window.Page.Locator("#tenant-tables"));
@@ -35,6 +36,12 @@ public sealed class TenantPageTests(BrowserFixture browser)
         await window.Button("Restore").ClickAsync();
         await Assertions.Expect(page.Locator("#restore-tenant")).ToHaveCountAsync(0);
         Assert.Equal("[[1]]", await browser.QueryAsync("SELECT id FROM members", "clubs"));
+
+        await window.Link("Follow its changes").ClickAsync();
+        await Assertions.Expect(page.Locator("#tenant-changes")).ToBeVisibleAsync();
+        await browser.QueryAsync("INSERT INTO clubs VALUES ('other'); INSERT INTO members VALUES (3, '<b>'), (4, 'other')", "clubs");
+        await window.Link("Look again").ClickAsync();
+        await Assertions.Expect(page.Locator("#tenant-changes tbody tr")).ToHaveTextAsync(new Regex(@"members\s*Insert\s*3\s*$"));
 
         await window.AnswerAsync(window.Button("Erase"));
         await Assertions.Expect(page.Locator("body")).ToContainTextAsync("erase 1 row of clubs", new() { IgnoreCase = true });
