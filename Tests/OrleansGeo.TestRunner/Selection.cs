@@ -39,6 +39,9 @@ internal sealed record Selection(Tiers Tiers, string? Name)
         _ => null,
     };
 
+    /// <summary>True if a project waits for all others, because its clusters run in real time.</summary>
+    public static bool RunsAlone(string project) => project == SystemProject;
+
     /// <summary>Returns the projects that may have selected tests, the fastest first.</summary>
     public IEnumerable<string> Projects(IEnumerable<string> all) => all
         .Where(project => (Tiers & (TierOfProject(project) | Tiers.Long)) != Tiers.None)
@@ -46,9 +49,13 @@ internal sealed record Selection(Tiers Tiers, string? Name)
         .ThenBy(static project => project, StringComparer.Ordinal);
 
     /// <summary>
-    /// True if a project runs beside all others. They leave a fifth of two cores unused, and the simulations do not depend on real time.
+    /// True if a project runs beside the others. They leave a fifth of two cores unused, or a whole core during their last long test. The
+    /// simulations do not depend on real time.
     /// </summary>
-    public bool RunsBeside(string project) => this == Default && project == ProjectPrefix + "Simulation";
+    public bool RunsBeside(string project) => Name is null && project == ProjectPrefix + "Simulation";
+
+    /// <summary>True if a project gets only the time that the others leave. A long test would then exceed its time limit.</summary>
+    public bool HasLowPriority(string project) => this == Default && RunsBeside(project);
 
     /// <summary>True if a project must have a selected test.</summary>
     public bool NeedsTestsIn(string project) => Name is null && Tiers.HasFlag(TierOfProject(project));

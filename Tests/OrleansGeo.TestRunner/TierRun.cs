@@ -8,9 +8,13 @@ internal static class TierRun
     public static async Task<ExitCode> RunAsync(Selection selection, CancellationToken stop)
     {
         var journal = selection.IsResumable ? Journal.OfThisBuild(selection) : null;
-        var lanes = selection.Projects(Checkout.TestProjects).GroupBy(selection.RunsBeside)
-            .Select(lane => RunInOrderAsync(selection, lane, journal, stop));
-        var all = (await Task.WhenAll(lanes)).SelectMany(static lane => lane).ToList();
+        var all = new List<ProjectResults>();
+        foreach (var stage in selection.Projects(Checkout.TestProjects).GroupBy(Selection.RunsAlone))
+        {
+            var lanes = stage.GroupBy(selection.RunsBeside).Select(lane => RunInOrderAsync(selection, lane, journal, stop));
+            all.AddRange((await Task.WhenAll(lanes)).SelectMany(static lane => lane));
+        }
+
         if (stop.IsCancellationRequested)
         {
             return ExitCode.Interrupted;
@@ -30,12 +34,12 @@ internal static class TierRun
         Selection selection, IEnumerable<string> lane, Journal? journal, CancellationToken stop)
     {
         var ended = new List<ProjectResults>();
-        foreach (var project in lane)
+        foreach (var project in lane.TakeWhile(_ => !stop.IsCancellationRequested))
         {
             var (results, began) = (new ProjectResults(Console.WriteLine), Stopwatch.GetTimestamp());
             var command = new TestCommand(Checkout.AssemblyOf(project), [.. selection.Filter(project)])
             {
-                HasLowPriority = selection.RunsBeside(project),
+                HasLowPriority = selection.HasLowPriority(project),
                 Environment = journal?.Resume(project, results, stop) ?? [],
             };
             var code = await TestProcess.RunAsync(command, results, stop);

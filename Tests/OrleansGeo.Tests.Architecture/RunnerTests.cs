@@ -33,9 +33,9 @@ public sealed class RunnerTests
 
     [Theory]
     [InlineData("", "Simulation")]
-    [InlineData("all", "")]
+    [InlineData("all", "Simulation")]
     [InlineData("default Tls", "")]
-    public void Only_the_simulations_of_the_whole_default_tier_run_beside_other_projects(string words, string beside)
+    public void Only_the_simulations_of_a_whole_tier_run_beside_other_projects(string words, string beside)
     {
         var selection = Selection.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))!;
         var projects = selection.Projects(["OrleansGeo.Tests.Api", "OrleansGeo.Tests.Simulation"]).Where(selection.RunsBeside);
