@@ -102,9 +102,20 @@ public sealed class CursorTests(ShopCluster shop) : IClassFixture<ShopCluster>
 
     [Theory]
     [Long]
-    [InlineData("SELECT nextval('s')")]
-    [InlineData("SELECT pg_advisory_lock(1)")]
-    [InlineData("SELECT set_config('a.b', 'c', false)")]
+    [InlineData("nextval('fetched')")]
+    [InlineData("pg_advisory_lock(1)")]
+    [InlineData("set_config('a.b', 'c', false)")]
+    public async Task A_function_whose_effects_belong_to_each_FETCH_is_refused(string call)
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await host.ConnectAsync();
+        await client.Query("CREATE SEQUENCE IF NOT EXISTS fetched").ReadAsync();
+
+        Assert.Equal("BEGIN, ERROR 0A000, ready E", await client.Query($"BEGIN; DECLARE c CURSOR FOR SELECT {call}").ReadAsync());
+    }
+
+    [Theory]
+    [Long]
     [InlineData("SELECT 1 FROM t FOR UPDATE SKIP LOCKED")]
     [InlineData("SELECT * FROM (SELECT 1 FROM t FOR UPDATE SKIP LOCKED) free")]
     [InlineData("WITH free AS (SELECT 1 FROM t FOR UPDATE SKIP LOCKED) TABLE free")]
