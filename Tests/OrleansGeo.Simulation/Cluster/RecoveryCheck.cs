@@ -16,6 +16,11 @@ internal sealed class RecoveryCheck(SimRun run)
         {
             waiting = run.Options.Features.Select(static feature => feature.FirstUnsettled()).FirstOrDefault(static one => one is not null)
                 ?? run.World.RunTask(run.Cluster.Driver, FirstUnservedAsync, 120_000_000);
+            if (waiting.Length == 0)
+            {
+                waiting = run.Versions.FirstUnresolved(run.Keys) ?? string.Empty;
+            }
+
             if (waiting.Length == 0 && run.Options.Witness)
             {
                 waiting = SimWatch.FirstMisplaced(run.Cluster) ?? SimWatch.FirstWitnessWithData(run.Cluster) ?? string.Empty;

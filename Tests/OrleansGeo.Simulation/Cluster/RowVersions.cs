@@ -1,5 +1,6 @@
 using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
+using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Transactions;
 
@@ -76,6 +77,18 @@ internal sealed class RowVersions
             .Select(pair => new RowMove(table.Table, key.Key, pair.First.Version, pair.Second.Version)));
     }
 
+    /// <summary>Names the first row that lacks a version because an intent is not yet resolved; null if there is none.</summary>
+    public string? FirstUnresolved(IEnumerable<(TableRef Table, string Key)> rows) =>
+    (
+        from row in rows
+        from partition in PartitionsOf(row.Table)
+        let stored = TableKeys.Row(partition, TableKeys.PrimaryIndex, Datum.FromString(row.Key))
+        let latest = LatestReplicaOf(stored)
+        where _cluster.Cluster.Nodes[latest.Node].Node!.Replicas[latest.Status.Descriptor.Id].Data.Intents.All
+            .Any(intent => intent is { IsSharedLock: false, IsReceipt: false } && intent.Key == stored)
+        select $"{row.Key} of {row.Table.Table} has an intent on {latest.Node}"
+    ).FirstOrDefault();
+
     private void Note(EmbeddedNode node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (key[0] != MvccKey.Prefix)
@@ -119,13 +132,16 @@ internal sealed class RowVersions
         .Select(static row => TableKeys.TryDecodeRow(row.Span, out _, out _, out var key) && key is [var only] ? only.AsString() : null)
         .OfType<string>().Distinct();
 
+    private (NodeId Node, LocalReplicaStatus Status) LatestReplicaOf(Key row) =>
+        _cluster.World.Observe(() => SimWatch.ReplicasOf(_cluster, row).ToList())
+            .Where(replica => !_cluster.Cluster.Nodes[replica.Node].Node!.Replicas[replica.Status.Descriptor.Id].Core.IsLogOnly)
+            .MaxBy(static replica => (replica.Status.Descriptor.Generation, replica.Status.Applied));
+
     // Only a version at or below the threshold that has a successor there, or is a deletion, may have been collected. Any other version
     // that the replica lacks is lost, and stays missing here.
     private List<KeyVersion> Stored(Key row)
     {
-        var (node, status) = _cluster.World.Observe(() => SimWatch.ReplicasOf(_cluster, row).ToList())
-            .Where(replica => !_cluster.Cluster.Nodes[replica.Node].Node!.Replicas[replica.Status.Descriptor.Id].Core.IsLogOnly)
-            .MaxBy(static replica => (replica.Status.Descriptor.Generation, replica.Status.Applied));
+        var (node, status) = LatestReplicaOf(row);
         var reader = _cluster.Cluster.Nodes[node].Storage!;
         var threshold = VersionThreshold.Load(reader, status.Descriptor.Span);
         var old = (_written.GetValueOrDefault(row) ?? []).Where(version => version.Key <= threshold).ToList();
