@@ -29,4 +29,7 @@ internal static class EscapedKey
 }
 
 /// <summary>Storage keys from <see cref="Start"/> up to, not including, <see cref="End"/>.</summary>
-internal readonly record struct StorageBounds(byte[] Start, byte[] End);
+internal readonly record struct StorageBounds(byte[] Start, byte[] End)
+{
+    public bool Contains(ReadOnlySpan<byte> key) => key.SequenceCompareTo(Start) >= 0 && key.SequenceCompareTo(End) < 0;
+}

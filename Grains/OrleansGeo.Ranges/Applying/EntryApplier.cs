@@ -88,11 +88,7 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
                 replica.Splits.Apply(entry, left, right, turn);
                 break;
             case CommandKind.Collect:
-                foreach (var key in RangeCommand.ReadCollect(payload))
-                {
-                    turn.Batch.Delete(key);
-                }
-
+                _rows.ApplyCollect(RangeCommand.ReadCollect(payload), turn);
                 break;
             case CommandKind.Advance:
                 replica.Garbage.ApplyThreshold(RangeCommand.ReadAdvance(payload), turn);

@@ -14,6 +14,9 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
     /// <summary>Test builds only: an entry that is applied again writes its intents beside their receipts.</summary>
     public const string BugReplaysBesideReceipt = "transactions.replays-beside-receipt";
 
+    /// <summary>Test builds only: a removal that follows a split in the log also deletes records of the right half.</summary>
+    public const string BugRemovesBeyondSpan = "transactions.removes-beyond-span";
+
     /// <summary>Tells the parts of a replica of a version that a transaction has committed.</summary>
     public static void NoteCommitted(RangeReplica replica, Key key, int valueBytes, HlcTimestamp at)
     {
@@ -108,6 +111,11 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
 
         foreach (var (anchor, id, record) in command.Records)
         {
+            if (record is null && !MayRemove(replica.Descriptor!.Span.Contains(anchor)))
+            {
+                continue;
+            }
+
             TransactionRecordKey.Encode(turn.Key, anchor, id);
             if (record is null)
             {
@@ -127,6 +135,19 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             PutRecord(request, turn);
         }
     }
+
+    /// <summary>Removes the storage keys that the leader has found to be garbage.</summary>
+    public void ApplyCollect(byte[][] keys, GroupCommitBatch turn)
+    {
+        var spaces = ReplicatedSpaces.Of(replica.Descriptor!.Span);
+        foreach (var key in keys.Where(key => MayRemove(Array.Exists(spaces, space => space.Contains(key)))))
+        {
+            turn.Batch.Delete(key);
+        }
+    }
+
+    // Removals take no latch, so one may follow a split in the log. The right half has its own log, and removes its records itself.
+    private static bool MayRemove(bool isInSpan) => isInSpan || PlantedBug.Is(BugRemovesBeyondSpan);
 
     // Each index of each range gets files of its own, which do not overlap those of others. Equal numbers cost only speed.
     private long LoadOf(ReadOnlySpan<byte> key)
