@@ -34,6 +34,17 @@ public sealed class WaitingTests
     }
 
     [Fact]
+    public void A_renewed_test_has_its_whole_time_again()
+    {
+        var watchdog = new TestWatchdog(s_limit);
+        watchdog.Begin("seeds", "Seeds", s_limit, static () => { });
+        watchdog.Advance(s_limit);
+        watchdog.Renew("seeds");
+        watchdog.Advance(s_limit);
+        Assert.True(watchdog.End("seeds"));
+    }
+
+    [Fact]
     public async Task A_test_beyond_its_limit_is_cancelled_and_fails()
     {
         var (watchdog, cancelled) = (new TestWatchdog(s_limit), new TaskCompletionSource());

@@ -17,7 +17,19 @@ public sealed class TestWatchdog(TimeSpan idleLimit)
     {
         lock (_lock)
         {
-            _running[id] = new(name, _now + limit, cancel);
+            _running[id] = new(name, limit, cancel) { Deadline = _now + limit };
+        }
+    }
+
+    /// <summary>Gives a test its whole time again, unless it was cancelled.</summary>
+    public void Renew(string id)
+    {
+        lock (_lock)
+        {
+            if (_running[id] is { IsCancelled: false } test)
+            {
+                test.Deadline = _now + test.Limit;
+            }
         }
     }
 
@@ -58,8 +70,10 @@ public sealed class TestWatchdog(TimeSpan idleLimit)
         return null;
     }
 
-    private sealed record RunningTest(string Name, TimeSpan Deadline, Action Cancel)
+    private sealed record RunningTest(string Name, TimeSpan Limit, Action Cancel)
     {
+        public TimeSpan Deadline { get; set; }
+
         public bool IsCancelled { get; set; }
     }
 }

@@ -21,6 +21,9 @@ public sealed class TimeLimitAttribute : BeforeAfterTestAttribute
     // A thread of its own, because tests that hang may hold all threads of the pool.
     static TimeLimitAttribute() => new Thread(Watch) { IsBackground = true, Name = "time limits" }.Start();
 
+    /// <summary>Gives the running test its whole time again. A test of many seeds calls it after each, so the limit is for one.</summary>
+    public static void Renew() => s_watchdog.Renew(TestContext.Current.Test!.UniqueID);
+
     public override void Before(MethodInfo methodUnderTest, IXunitTest test) => s_watchdog.Begin(
         test.UniqueID,
         test.TestDisplayName,

@@ -80,7 +80,8 @@ public sealed partial class SeedTests(ITestOutputHelper output)
 
     private SeedReport Run(string scenario, int from, int seeds)
     {
-        var report = SeedRunner.Run(Scenario.Find(scenario)!, (ulong)from + TestSeeds.First - 1, seeds * TestSeeds.Factor);
+        var (first, count) = ((ulong)from + TestSeeds.First - 1, seeds * TestSeeds.Factor);
+        var report = SeedRunner.Run(Scenario.Find(scenario)!, first, count, take: static _ => TimeLimitAttribute.Renew());
         output.WriteLine(report.ToString());
         var failures = string.Join("\n\n", report.Failures);
         Assert.True(failures.Length == 0, failures);
