@@ -35,9 +35,12 @@ internal sealed class TenantRowCalls(PartRun run, TableRef root, ImmutableArray<
         }
         while (!page.Pending.IsEmpty);
 
-        return lines.Count > 0
-            ? SqlValue.Array([.. lines])
-            : throw new SqlException(SqlStates.NoDataFound, $"{root.Table} has no row or follower with this key");
+        if (lines.Count == 0)
+        {
+            throw new SqlException(SqlStates.NoDataFound, $"{root.Table} has no row or follower with this key");
+        }
+
+        return SqlValue.Array([.. lines]);
     }
 
     /// <summary>Returns the next page of the feed of the tenant.</summary>
